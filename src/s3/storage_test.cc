@@ -1,4 +1,4 @@
-// The store against a third-party storage. `tests/compat/run.sh s3` starts one on loopback, names
+// The store against a third-party storage. A scene of tests/e2e/archive starts one, names
 // it in S3_TEST_TARGET and sets AWS's variables. Without that variable these tests are skipped.
 // S3_TEST_FEATURES lists what else the storage is set up for.
 #include <gtest/gtest.h>

@@ -98,7 +98,7 @@ replace_once() { # file, sed expression
 
 build_last_release
 # The scenes and the drill run these clients.
-(cd "$here" && CGO_ENABLED=0 nice go build -o "$out/" ./cmd/longclient ./cmd/applications)
+(cd "$here" && CGO_ENABLED=0 nice go build -o "$out/" ./cmd/{longclient,applications,linearizable})
 if up_to_date; then
   echo "reference binaries are up to date in $out"
   exit 0

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the reference programs if need be, then runs one of the tools in cmd/.
-# Usage: run.sh suites|swap|killtest|cluster|authstate|faults|wakeup|badinput|apicheck|encodings|gatewaycheck|lagcheck|proxycheck|loglife|certcheck|ctlcheck|utlcheck|restorecheck|archive|cachewait|traces|cppclient|h2spec|s3|clients|kube [FLAGS]
+# Usage: run.sh suites|swap|cluster|authstate|badinput|apicheck|encodings|gatewaycheck|lagcheck|proxycheck|loglife|certcheck|ctlcheck|utlcheck|restorecheck|cachewait|traces|cppclient|h2spec|clients|kube [FLAGS]
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)

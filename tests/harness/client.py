@@ -10,8 +10,9 @@ import os
 import re
 import ssl
 import threading
+import time
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from harness.host import Host
@@ -20,6 +21,7 @@ from harness.system import NoAnswer, eventually
 
 Json = dict[str, Any]
 ROOT_USER = {"name": "root", "password": "secret"}
+EVERYTHING: Json = {"key": "AA==", "range_end": "AA=="}
 VALUE = re.compile(rb"value-(\d+)-[0-9a-f]{200}")  # Finds the values, and their keys, in files.
 LOGIN_ERRORS = ("user name is empty", "invalid auth token", "revision of auth store is old")
 
@@ -28,6 +30,7 @@ LOGIN_ERRORS = ("user name is empty", "invalid auth token", "revision of auth st
 class Write:
     value: str
     host: Host  # The host that has acknowledged the write.
+    time_s: float = field(default_factory=time.monotonic, compare=False)
 
 
 def missing(writes: dict[int, Write], served: dict[int, str]) -> list[int]:
@@ -162,8 +165,7 @@ class Client:
 
     def read(self, host: Host, revision: int = 0) -> dict[int, str]:
         """All keys and values, by a linearizable read."""
-        everything = {"key": "AA==", "range_end": "AA==", "revision": revision}
-        answer = self.call_once(host, "kv/range", everything)
+        answer = self.call_once(host, "kv/range", EVERYTHING | {"revision": revision})
         return {int(decoded(kv["key"])): decoded(kv["value"]) for kv in answer.get("kvs", [])}
 
     def expect(self, host: Host, keys: Iterable[int] | None = None) -> None:
@@ -182,6 +184,18 @@ class Client:
     def revision(self, host: Host) -> int:
         """The current revision, by a linearizable read."""
         return int(self.call(host, "kv/range", {"key": "eA=="})["header"]["revision"])
+
+    def state(self, host: Host) -> Json:
+        """The data of an idle member, to compare it with that of another."""
+        answer = self.call(host, "kv/range", EVERYTHING)
+        revision = int(answer["header"]["revision"])
+        hashed = self.call(host, "maintenance/hashkv", {"revision": revision})
+        return {
+            "revision": revision,
+            "keys": answer.get("kvs", []),
+            "hash": (hashed["hash"], hashed.get("compact_revision")),
+            "leases": {one["ID"] for one in self.call(host, "lease/leases").get("leases", [])},
+        }
 
     def close(self) -> None:
         self.is_closed.set()

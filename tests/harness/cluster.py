@@ -14,6 +14,7 @@ from harness.network import Network
 from harness.system import eventually, run
 
 GO_ETCD = Path(__file__).resolve().parents[2] / "build/reference/etcd"
+BBOLT = GO_ETCD.with_name("bbolt")
 
 
 class Cluster:
@@ -122,6 +123,20 @@ class Cluster:
             return True
 
         eventually(f"{count} voters", is_whole)
+
+    def leader(self) -> Host:
+        """Waits until all running members follow one of them."""
+        running = {self.member_id(host): host for host in self.hosts if host.service.is_running()}
+        named: set[str] = set()
+
+        def agree() -> bool:
+            statuses = [self.client.call(host, "maintenance/status") for host in running.values()]
+            named.clear()
+            named.update(status.get("leader", "") for status in statuses)
+            return len(named) == 1 and named <= running.keys()
+
+        eventually("the members follow one leader", agree)
+        return running[named.pop()]
 
     def make_leader(self, wanted: Host) -> None:
         def leads() -> bool:

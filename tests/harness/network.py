@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import ctypes
 import os
+import re
+import subprocess
 from pathlib import Path
 
 from harness.system import run
@@ -14,6 +16,7 @@ CLONE_NEWNET = 0x40000000
 # Which packets Network.drop() drops, in the words of nftables.
 LARGE = "meta length > 1450"  # As a network does whose MTU is below that of its hosts.
 CONNECTING = "tcp flags & (syn | ack) == syn"
+DATA = "tcp flags & psh == psh"  # Acknowledgments pass, so the other direction keeps working.
 
 
 def address(number: int) -> str:
@@ -54,7 +57,7 @@ class Network:
     def drop(self, *, source: int, target: int, only: str = "") -> None:
         """Drops packets silently, in one direction."""
         hosts = f"ip saddr {address(source)} ip daddr {address(target)}"
-        run("nft", f"add rule ip router faults {hosts} {only} drop")
+        run("nft", f"add rule ip router faults {hosts} {only} counter drop")
 
     def block(self, *, source: int, target: int) -> None:
         """Drops the packets of connections from source to target. The reverse ones still work."""
@@ -69,6 +72,11 @@ class Network:
         """Separates two members. Clients on their hosts still reach both."""
         self.block(source=one, target=other)
         self.block(source=other, target=one)
+
+    def dropped_packets(self) -> list[int]:
+        """The count of each drop() since the last heal()."""
+        rules = subprocess.check_output(["nft", "list chain ip router faults"], text=True)
+        return [int(count) for count in re.findall(r"counter packets (\d+)", rules)]
 
     def heal(self) -> None:
         run("nft", "flush chain ip router faults")

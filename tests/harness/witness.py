@@ -1,4 +1,4 @@
-"""Storages for a witness, and what the members say about it."""
+"""Storages for a witness or an archive, and what the members say about a witness."""
 
 from __future__ import annotations
 
@@ -6,7 +6,8 @@ import json
 import signal
 import socket
 import subprocess
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
@@ -55,12 +56,20 @@ class Bucket(Directory):
         (root / "metadata").mkdir()
         access, secret = KEYS.values()
         flags = ["--quiet", f"--port=:{S3_PORT}", f"--access={access}", f"--secret={secret}"]
+        self.arguments = [*flags, "posix", f"--sidecar={root}/metadata", f"{root}/objects"]
+        self.start()
+
+    def start(self) -> None:
         self.process = subprocess.Popen(
-            [VERSITYGW, *flags, "posix", f"--sidecar={root}/metadata", root / "objects"],
-            stdout=subprocess.DEVNULL,
-            stderr=subprocess.DEVNULL,
+            [VERSITYGW, *self.arguments], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
         )
         eventually("the S3 server listens", is_s3_port_open)
+
+    @contextmanager
+    def killed(self) -> Iterator[None]:
+        self.close()
+        yield
+        self.start()
 
     def stop(self) -> None:
         self.process.send_signal(signal.SIGSTOP)
@@ -84,8 +93,12 @@ def is_s3_port_open() -> bool:
 
 
 def use_witness(host: Host, location: str) -> None:
-    """The server and the host's commands get the keys of the S3 server, too."""
     host.configure(WITNESS=location)
+    use_s3(host)
+
+
+def use_s3(host: Host) -> None:
+    """The server and the host's commands get the keys of the S3 server."""
     host.variables |= KEYS
     host.wrapper = ["env", *(f"{k}={v}" for k, v in KEYS.items())]
 

@@ -1,4 +1,4 @@
-// Against a server that keeps a few keys in a map; tests/compat/run.sh s3 has a real one.
+// Against a server that keeps a few keys in a map; tests/e2e/archive has a real one.
 #include "utl/put_back/put_back.h"
 
 #include <gtest/gtest.h>

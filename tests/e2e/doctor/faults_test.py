@@ -13,7 +13,6 @@ import re
 import shutil
 import signal
 import socket
-import sys
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
@@ -23,6 +22,7 @@ from harness import members
 from harness.certificates import Identity, identity, make_certificate
 from harness.client import Json
 from harness.cluster import Cluster
+from harness.delay import delayed, packets_between
 from harness.disk import mount_tmpfs
 from harness.host import Host
 from harness.metrics import metrics_of, monitor_page, wait_for_metric
@@ -371,10 +371,8 @@ def test_finds_a_hanging_disk(doctor: Doctor) -> None:
 
 @pytest.mark.slow
 def test_finds_a_slow_link(cluster: Cluster, doctor: Doctor) -> None:
-    m1, _, m3 = doctor.hosts(3)
-    m3.configure(LISTEN_PEER_URLS="http://127.0.0.1:2390")
-    relay = f"{sys.executable} {Path(__file__).with_name('delay.py')} 10.0.3.2 2380 2390 0.15"
-    with Shell(m3).background(relay):
+    m1, _, _ = doctor.hosts(3)
+    with delayed(0.15, *packets_between(3, 1, 2)):
         doctor.start(3)
         cluster.make_leader(m1)
         doctor.finds("warning", "links", "between m3 and the leader m1")

@@ -1,4 +1,4 @@
-"""Measures how long each cut stops a cluster, or counts the elections of slow clusters."""
+"""Measures how long each cut stops a cluster, how soon it recovers, and if slow ones stay calm."""
 
 from __future__ import annotations
 
@@ -14,10 +14,11 @@ from harness.cluster import GO_ETCD, Cluster
 from harness.host import Host
 from harness.system import process_pool
 
-from e2e.links import calm, cuts, pairs
+from e2e.links import calm, cuts, pairs, wakeup
 
 WATCHED_S = 20
 SIDE_BY_SIDE = 4
+WAKING_CLUSTERS = 8
 
 
 @contextmanager
@@ -70,6 +71,19 @@ def print_pair_table(ours: Path) -> None:
             print(f"| {fault} | {cells.result()} |", flush=True)
 
 
+def measure_wakeups(program: Path, faults: list[str]) -> list[wakeup.Timing]:
+    with new_cluster() as cluster:
+        return wakeup.measure(cluster, program, faults)
+
+
+def wakes_up_quickly(program: Path, rounds: int, faults: list[str]) -> bool:
+    plan = [faults[number % len(faults)] for number in range(rounds)]
+    shares = [plan[first::WAKING_CLUSTERS] for first in range(min(rounds, WAKING_CLUSTERS))]
+    with process_pool(WAKING_CLUSTERS) as pool:
+        runs = [pool.submit(measure_wakeups, program, share) for share in shares]
+    return wakeup.report([timing for run in runs for timing in run.result()])
+
+
 def has_sent_callers_away(host: Host) -> bool:
     """Each outage has a line in the log. The receiver of a snapshot may have one."""
     gets_snapshots = host.count_lines("receiving database snapshot") > 0
@@ -96,8 +110,13 @@ def main() -> bool:
     commands.add_parser("table")
     commands.add_parser("pair")
     commands.add_parser("calm").add_argument("minutes", type=float)
+    waking = commands.add_parser("wakeup")
+    waking.add_argument("rounds", type=int)
+    waking.add_argument("--only", nargs="+", choices=wakeup.FAULTS, default=[*wakeup.FAULTS])
     options = parser.parse_args()
     ours = options.bin.resolve() / "etcd"
+    if options.command == "wakeup":
+        return wakes_up_quickly(ours, options.rounds, options.only)
     if options.command in ("table", "pair"):
         (print_table if options.command == "table" else print_pair_table)(ours)
         return True

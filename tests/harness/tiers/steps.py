@@ -44,7 +44,8 @@ OBJECTS = "tests/harness/isolate -m robustness.objects"
 TRY_PROGRAMS = "tests/release/package/try-programs"
 KUBE_STORAGE = "tests/compat/kube/storage-tests.sh"
 PLANTS = ("build/plants",)
-PLANTED_SIM = "build/plants/bin/etcd_sim"
+PLANTED_SIM = "build/plants/bin/etcd_sim --plants"
+ARCHIVE_SEEDS = "tests/e2e/archive/seeds"
 KUBERNETES = "build/tools/kube-apiserver/bin"
 SOURCES = Path(__file__).parents[3] / "src"
 LANGUAGES = ("go", "java", "python", "node", "rust")
@@ -147,12 +148,9 @@ STEPS = [
     compat("compat/restorecheck", "", CI),
     compat("compat/cachewait", "", CI),
     compat("compat/h2spec", "", CI),
-    compat("compat/archive-sample", "archive -trouble gone", CI),
-    compat("compat/killtest-sample", "killtest -cycles 10", CI),
     compat("compat/apicheck-sample", "apicheck -seeds 1", CI),
     compat("compat/encodings-sample", "encodings -requests 4000", CI),
     compat("compat/loglife-sample", "loglife -only one", CI),
-    compat("compat/faults-sample", "faults -cycles 1 -only leader", CI),
     compat("compat/proxycheck-sample", "proxycheck -only proxy-auth -seeds 1 -faults 5", CI),
     Step("compat/tools", "tests/compat/test-tools.sh", WAITS, ("build/reference",), CI),
     Step("released", f"tests/release/released/check {BIN}", WAITS, PROGRAMS, CI + RELEASE),
@@ -174,8 +172,8 @@ STEPS = [
     build("fuzz", "./dev build fuzz fuzzers"),
     *map(fuzzer, FUZZERS),
     build("plants", "./dev build plants etcd_sim archive_test"),
-    Step("plants/sim", f"nice {PLANTED_SIM} --plants --seeds 1..2000", ONE_CORE, PLANTS, (), 90),
-    Step("plants/archive", "nice tests/e2e/archive/seeds 10000 plants", COMPUTES, PLANTS, (), 60),
+    Step("plants/sim", f"nice {PLANTED_SIM} --seeds 1..2000", ONE_CORE, PLANTS, RELEASE, 90),
+    Step("plants/archive", f"nice {ARCHIVE_SEEDS} 10000 plants", COMPUTES, PLANTS, RELEASE, 60),
     simulation("501..2000"),
     Step(
         "sim/lost-proposals",
@@ -185,7 +183,7 @@ STEPS = [
         (),
         60,
     ),
-    Step("model", "nice tests/robustness/model/run", ONE_CORE),
+    Step("model", "nice tests/robustness/model/run", ONE_CORE, (), RELEASE),
     Step(
         "sim/pairs",
         f"nice {SIM} {PAIRS_SCENE} --seeds 1..10000 --quiet",
@@ -213,20 +211,14 @@ STEPS = [
         ALONE,
         WITH_GOFAIL,
     ),
-    compat("compat/cluster"),
-    compat("compat/killtest"),
+    compat("compat/cluster", f"cluster {SERVER}", RELEASE),
     compat("compat/apicheck"),
     compat("compat/encodings"),
     compat("compat/loglife"),
     compat("compat/authstate"),
-    compat("compat/s3"),
     compat("compat/proxycheck"),
     compat("compat/proxycheck-go", "proxycheck -go-members -seeds 1"),
-    compat("compat/archive", "archive -only troubles"),
     compat("compat/traces"),
-    compat("compat/faults", "faults -cycles 2"),
-    compat("compat/faults-mixed", "faults -cycles 2 -mixed"),
-    compat("compat/wakeup", "", (), ALONE),
     *(compat(f"clients/{language}", f"clients {language}") for language in LANGUAGES),
     Step("clients/locks", "./dev client locks", WAITS, WITH_GO),
     kube("objects"),
@@ -258,6 +250,7 @@ STEPS = [
     Step("drill/pairs", "./dev drill --pairs --seeds 1..40", ALONE, (*WITH_GO, "build/s3"), (), 60),
     Step("failover/judge", f"./dev failover judge --bin {BIN}", ALONE, WITH_GO, RELEASE, 60),
     Step("guest", "./dev guest", ALONE, PROGRAMS, (), 90),
+    Step("links/wakeup", "./dev links wakeup 50", ALONE, WITH_GO),
     Step("links/calm", "./dev links calm 30", ALONE, WITH_GO, (), 60),
     soak("dev"),
     soak("tsan", RELEASE),

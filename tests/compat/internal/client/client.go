@@ -3,7 +3,6 @@ package client
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"go.uber.org/zap"
@@ -65,26 +64,4 @@ func (r *Raw) Close() { _ = r.Conn.Close() }
 // Timeout is a context for one call.
 func Timeout(d time.Duration) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.Background(), d)
-}
-
-// WaitAnswer asks until the server answers a linearizable read, and gives up
-// after limit or once running says that the server has ended.
-func (r *Raw) WaitAnswer(limit time.Duration, running func() bool) error {
-	deadline := time.Now().Add(limit)
-	for {
-		ctx, cancel := Timeout(time.Second)
-		_, err := r.KV.Range(ctx, &pb.RangeRequest{Key: []byte("x")})
-		cancel()
-		if err == nil {
-			return nil
-		}
-		if !running() {
-			return fmt.Errorf("the server ended instead of answering: %w", err)
-		}
-		if time.Now().After(deadline) {
-			return fmt.Errorf("no answer within %s: %w", limit, err)
-		}
-		r.Conn.ResetConnectBackoff()
-		time.Sleep(5 * time.Millisecond)
-	}
 }

@@ -27,7 +27,6 @@ type Config struct {
 	Folder   string   // for logs and data; what it held is removed
 	Binaries []string // one a member
 	Args     []string // of every member
-	Env      []string // added to the environment of every member
 	// PeerURL gives the URL under which the others reach the member of that number,
 	// which listens on port. Without it they reach the port itself.
 	PeerURL func(number, port int) (string, error)
@@ -89,7 +88,6 @@ func (c *Cluster) NewMember(binary string) (*Member, error) {
 		Binary:  binary,
 		DataDir: filepath.Join(c.config.Folder, name+".etcd"),
 		LogPath: filepath.Join(c.config.Folder, name+".log"),
-		Env:     c.config.Env,
 	})
 	if err != nil {
 		return nil, err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand"
+	"slices"
 	"sync"
 	"time"
 
@@ -21,16 +22,15 @@ type history struct {
 	done    sync.WaitGroup
 	clients []*client
 	start   time.Time
-	prefix  string // of the keys
 
 	mu       sync.Mutex
 	all      []operation
-	answered [members]int // operations
+	answered []int // operations, by member
 }
 
-// keyPrefix is that of all shared keys, of which each history has its own. They are
-// never deleted.
-const keyPrefix = "shared/"
+// keyPrefix is that of all shared keys, which are never deleted. The harness's own client reads
+// each key as a number.
+const keyPrefix = "-"
 
 type kind int
 
@@ -89,13 +89,13 @@ type client struct {
 	seen       map[string]int64 // versions
 }
 
-func newHistory(endpoints []string, o options, prefix string, random *rand.Rand) (*history, error) {
-	h := &history{start: time.Now(), cancel: func() {}, prefix: prefix}
+func newHistory(endpoints []string) (*history, error) {
+	h := &history{start: time.Now(), cancel: func() {}, answered: make([]int, len(endpoints))}
 	var keys []string
-	for number := range o.keys {
-		keys = append(keys, fmt.Sprint(prefix, number))
+	for number := range sharedKeys {
+		keys = append(keys, fmt.Sprint(keyPrefix, number))
 	}
-	for id := range o.clients {
+	for id := range clients {
 		member := id % len(endpoints)
 		connection, err := connect(endpoints[member])
 		if err != nil {
@@ -103,7 +103,7 @@ func newHistory(endpoints []string, o options, prefix string, random *rand.Rand)
 			return nil, err
 		}
 		h.clients = append(h.clients, &client{Client: connection, id: id, member: member, keys: keys,
-			random: rand.New(rand.NewSource(random.Int63())), seen: map[string]int64{}})
+			random: rand.New(rand.NewSource(rand.Int63())), seen: map[string]int64{}})
 	}
 	return h, nil
 }
@@ -146,7 +146,7 @@ func (h *history) readAll() error {
 	for _, c := range h.clients {
 		for _, key := range c.keys {
 			if err := h.ask(context.Background(), c, request{key: key}); err != nil {
-				return fmt.Errorf("m%d: reading in the end: %w", c.member, err)
+				return fmt.Errorf("m%d: reading in the end: %w", c.member+1, err)
 			}
 		}
 	}
@@ -161,10 +161,10 @@ func (h *history) close() {
 }
 
 // answersOf is how many operations each member has answered so far.
-func (h *history) answersOf() [members]int {
+func (h *history) answersOf() []int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.answered
+	return slices.Clone(h.answered)
 }
 
 // ask asks for one operation and remembers it. A read that fails says nothing.

@@ -10,8 +10,6 @@ import (
 
 	"github.com/anishathalye/porcupine"
 	clientv3 "go.etcd.io/etcd/client/v3"
-
-	"etcdpp/tests/compat/internal/cluster"
 )
 
 // write is one that happened.
@@ -22,17 +20,17 @@ type write struct {
 }
 
 // judge tells whether the history can have happened, now that all clients have
-// stopped and all members agree: first write by write, by what a watch of each
+// stopped: first write by write, by what a watch of each
 // member tells of all that was ever written, then as a whole.
-func (s *stage) judge(h *history, drawing string) error {
+func (h *history) judge(drawing string) error {
 	var story []write
-	for i, member := range s.Members {
-		told, err := storyOf(member, h.prefix)
+	for i, c := range h.clients[:len(h.answered)] {
+		told, err := storyOf(c.Client)
 		if err != nil {
 			return err
 		}
 		if i > 0 && !slices.Equal(story, told) {
-			return fmt.Errorf("the watches of %s and %s tell different things", s.Members[0].Name, member.Name)
+			return fmt.Errorf("the watches of m1 and m%d tell different things", c.member+1)
 		}
 		story = told
 	}
@@ -43,37 +41,36 @@ func (s *stage) judge(h *history, drawing string) error {
 	return linearizable(happened, drawing)
 }
 
-// storyOf is every write of the keys with this prefix, in order, as a watch tells it.
+// storyOf is every write of the shared keys, in order, as a watch tells it.
 // Their versions tell how many there are.
-func storyOf(member *cluster.Member, prefix string) (story []write, err error) {
-	err = member.Do(func(ctx context.Context, one *clientv3.Client) error {
-		now, err := one.Get(ctx, prefix, clientv3.WithPrefix())
-		if err != nil {
-			return err
+func storyOf(member *clientv3.Client) (story []write, err error) {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	now, err := member.Get(ctx, keyPrefix, clientv3.WithPrefix())
+	if err != nil {
+		return nil, err
+	}
+	var count int64
+	first := now.Header.Revision
+	for _, kv := range now.Kvs {
+		count += kv.Version
+		first = min(first, kv.CreateRevision)
+	}
+	if count == 0 {
+		return nil, errors.New("nothing was written")
+	}
+	for told := range member.Watch(ctx, keyPrefix, clientv3.WithPrefix(), clientv3.WithRev(first)) {
+		if err := told.Err(); err != nil {
+			return nil, err
 		}
-		var count int64
-		first := now.Header.Revision
-		for _, kv := range now.Kvs {
-			count += kv.Version
-			first = min(first, kv.CreateRevision)
+		for _, event := range told.Events {
+			story = append(story, write{string(event.Kv.Key), registerOf(event.Kv), event.Kv.ModRevision})
 		}
-		if count == 0 {
-			return errors.New("nothing was written")
+		if int64(len(story)) >= count {
+			return story, nil
 		}
-		for told := range one.Watch(ctx, prefix, clientv3.WithPrefix(), clientv3.WithRev(first)) {
-			if err := told.Err(); err != nil {
-				return err
-			}
-			for _, event := range told.Events {
-				story = append(story, write{string(event.Kv.Key), registerOf(event.Kv), event.Kv.ModRevision})
-			}
-			if int64(len(story)) >= count {
-				return nil
-			}
-		}
-		return fmt.Errorf("a watch has told of %d writes, not of %d", len(story), count)
-	})
-	return story, err
+	}
+	return nil, fmt.Errorf("a watch has told of %d writes, not of %d", len(story), count)
 }
 
 // settle compares what was asked with what happened: each acknowledged write once,
