@@ -1,203 +1,239 @@
 #include "sim/archivist.h"
 
 #include <algorithm>
-#include <optional>
+#include <array>
+#include <map>
 #include <utility>
+#include <vector>
 
-#include "archive/sealed_store.h"
-#include "mvcc/hash.h"
+#include "base/check.h"
+#include "sim/settings_check.h"
+#include "wal/wal.h"
 
 namespace etcd::sim {
 
 namespace {
 
-constexpr std::string_view kSimulatedKey =
-    "AGE-SECRET-KEY-1QQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQ8H00W3";
-
-// Returns nothing if the revision is compacted or a page is damaged, as a real member does.
-std::optional<archive::BaseHash> hash_for_base(node::LocalNode& node, Revision revision) {
-  constexpr std::size_t kRecordsPerStep = 1000;
-  auto hash = mvcc::KeySpaceHash::begin(node.view(), revision);
-  if (!hash) return std::nullopt;
-  for (;;) {
-    const Result<bool> is_finished = hash->step(kRecordsPerStep);
-    if (!is_finished) return std::nullopt;
-    if (*is_finished)
-      return archive::BaseHash{hash->result().hash, hash->result().compact_revision};
-  }
-}
+constexpr std::int64_t kPollArchiveNs = 20 * kMillisecond;
 
 bool vouches_for_a_part(const std::vector<archive::KnownWriter>& writers,
                         const archive::Chain& chain) {
-  const auto writer =
-      std::ranges::find(writers, archive::writer_of(chain.id), &archive::KnownWriter::id);
-  if (writer == writers.end()) return false;
-  const auto is_covered = [&](LogIndex index) { return index <= writer->index; };
-  return writer->is_live || std::ranges::any_of(chain.bases, is_covered, &archive::Base::index) ||
-         std::ranges::any_of(chain.logs, is_covered, &archive::LogFile::to);
+  return std::ranges::any_of(writers, [&](const archive::KnownWriter& writer) {
+    const auto is_covered = [&](LogIndex index) { return index <= writer.index; };
+    return writer.id == archive::writer_of(chain.id) &&
+           (writer.is_live || std::ranges::any_of(chain.bases, is_covered, &archive::Base::index) ||
+            std::ranges::any_of(chain.logs, is_covered, &archive::LogFile::to));
+  });
 }
 
 }  // namespace
 
-// A member's way to the storage. It notes the first change in `changed`, if that is given.
-class SharedArchive::Access : public archive::Store {
+// What a restart of the stage replaces. Answers that are in flight share the first three fields.
+struct Archivist::Process {
+  using DueTimes = std::array<std::int64_t, 2>;  // They are indexed by Thread; 0 means at once.
+
+  std::shared_ptr<DueTimes> due_ns = std::make_shared<DueTimes>();
+  std::shared_ptr<std::map<MemberId, archive::WriterList>> heard_writers =
+      std::make_shared<std::map<MemberId, archive::WriterList>>();
+  std::shared_ptr<SettingsCheck> check;
+  bool had_proof = false;  // At the writer's last listing, some file was known as the cluster's.
+  std::array<std::unique_ptr<archive::Store>, 2> stores;
+  base::Metrics metrics;
+  std::optional<policy::ArchiveStage> stage;
+};
+
+// One thread's way to the storage, below the encryption. It shows each call to the checks.
+class Archivist::Access : public archive::Store {
  public:
-  Access(SharedArchive& storage, std::string* changed) : storage_(storage), changed_(changed) {}
+  Access(Archivist& owner, Thread thread)
+      : owner_(owner), storage_(owner.dependencies_.storage), thread_(thread) {}
 
   Status put(const std::string& name, std::string_view content) override {
-    note(name);
+    TRY(begin_call());
+    judge_change(name);
+    if (name.contains(archive::kBaseDamaged))
+      owner_.judge("takes a sound base for damaged: " + name);
+    if (!process().had_proof) storage_.note_put_without_proof(name);
     return storage_.put(name, content);
   }
-  Result<std::string> get(const std::string& name) override { return storage_.get(name); }
+  Result<std::string> get(const std::string& name) override {
+    TRY(begin_call());
+    return storage_.get(name);
+  }
   Result<std::vector<archive::StoredObject>> list(const std::string& prefix) override {
+    TRY(begin_call());
+    if (thread_ == Thread::kLog) see_beginning();
     return storage_.list(prefix);
   }
   Status remove(const std::string& name) override {
-    note(name);
+    TRY(begin_call());
+    judge_change(name);
+    const std::int64_t now_ms = owner_.dependencies_.scheduler.now_ns() / kMillisecond;
+    if (name.contains(archive::kBaseDescription))
+      owner_.judge(process().check->judge_removal(storage_.catalog(), name, now_ms));
     return storage_.remove(name);
   }
-  void stop() override {}
+  void stop() override { is_stopped_ = true; }
 
  private:
-  void note(const std::string& name) {
-    if (changed_ != nullptr && changed_->empty()) *changed_ = name;
+  Process& process() { return *owner_.process_; }
+  Status begin_call() {
+    if (is_stopped_) return fail(Errc::kStopped);
+    owner_.has_called_storage_ = true;
+    return {};
+  }
+  void judge_change(const std::string& name) {
+    // An archive without a key has nothing to judge here, and a catalog is costly.
+    if (storage_.is_encrypted() && !owner_.settings_->has_key)
+      owner_.judge(process().check->judge_change(storage_.catalog(), name));
+  }
+  void see_beginning() {
+    const std::vector<archive::Chain> catalog = storage_.catalog();
+    owner_.judge(process().check->judge_beginning(catalog));
+    std::vector<archive::KnownWriter> known = process().stage->report().writers.writers;
+    for (const auto& [voter, list] : *process().heard_writers)
+      known.insert(known.end(), list.writers.begin(), list.writers.end());
+    process().had_proof = std::ranges::any_of(
+        catalog, [&](const archive::Chain& chain) { return vouches_for_a_part(known, chain); });
   }
 
+  Archivist& owner_;
   SharedArchive& storage_;
-  std::string* changed_;
+  Thread thread_;
+  bool is_stopped_ = false;
 };
 
-SharedArchive::SharedArchive(Scheduler& scheduler, std::uint64_t seed)
-    : scheduler_(scheduler),
-      rng_(seed),
-      keeps_ms_(rng_.one_in(2) ? 15'000 : 600'000),
-      key_rng_(~seed) {
-  if (key_rng_.one_in(2)) return;
-  sealed_ =
-      std::make_unique<archive::SealedStore>(std::make_unique<Access>(*this, nullptr),
-                                             archive::read_age_identities(kSimulatedKey).value());
-  keyless_ = std::make_unique<Access>(*this, &changed_without_key_);
+Archivist::Archivist(int member, std::uint64_t seed, Dependencies dependencies)
+    : member_(member), rng_(seed), dependencies_(std::move(dependencies)) {
+  load_note();
 }
 
-// Only an encrypted base shows a member that it lacks the key.
-archive::Store& SharedArchive::for_members() {
-  if (!is_troubled_ || !has_encrypted_base_) return with_settings();
-  const std::int64_t now_ns = scheduler_.now_ns();
-  if (now_ns >= key_lost_until_ns_ && key_rng_.one_in(150))
-    key_lost_until_ns_ = now_ns + static_cast<std::int64_t>(key_rng_.below(20 * kSecond));
-  return now_ns < key_lost_until_ns_ ? *keyless_ : *sealed_;
-}
+Archivist::~Archivist() = default;
 
-std::int64_t SharedArchive::delay_ns() {
-  const bool is_slow = is_troubled_ && rng_.one_in(30);
-  const std::int64_t most_ns = is_slow ? 15 * kSecond : 100 * kMillisecond;
-  return kMillisecond + static_cast<std::int64_t>(rng_.below(static_cast<std::uint64_t>(most_ns)));
-}
-
-bool SharedArchive::fails() {
-  if (!is_troubled_) return false;
-  const std::int64_t now_ns = scheduler_.now_ns();
-  if (now_ns < gone_until_ns_) return true;
-  if (rng_.one_in(200))
-    gone_until_ns_ = now_ns + static_cast<std::int64_t>(rng_.below(20 * kSecond));
-  return rng_.one_in(15);
-}
-
-Status SharedArchive::put(const std::string& name, std::string_view content) {
-  const bool is_failing = fails();
-  if (is_failing && rng_.one_in(2)) return fail(Errc::kIo, "the storage fails");
-  note_new_history(name);
-  if (name.ends_with("/base.json.age")) has_encrypted_base_ = true;
-  objects_[name] = {std::string(content), scheduler_.now_ns() / kMillisecond};
-  if (is_failing) return fail(Errc::kIo, "the storage fails, but it has stored");
-  return {};
-}
-
-Result<std::string> SharedArchive::get(const std::string& name) {
-  if (fails()) return fail(Errc::kIo, "the storage fails");
-  const auto found = objects_.find(name);
-  if (found == objects_.end()) return fail(Errc::kNotExist, "there is no " + name);
-  return found->second.content;
-}
-
-Result<std::vector<archive::StoredObject>> SharedArchive::list(const std::string& prefix) {
-  if (fails()) return fail(Errc::kIo, "the storage fails");
-  return objects_with(prefix);
-}
-
-std::vector<archive::StoredObject> SharedArchive::objects_with(const std::string& prefix) const {
-  std::vector<archive::StoredObject> objects;
-  for (const auto& [name, object] : objects_) {
-    if (name.starts_with(prefix)) objects.push_back({name, object.content.size(), object.time_ms});
-  }
-  return objects;
-}
-
-Status SharedArchive::remove(const std::string& name) {
-  if (fails()) return fail(Errc::kIo, "the storage fails");
-  objects_.erase(name);
-  return {};
-}
-
-void SharedArchive::note_new_history(const std::string& name) {
-  const auto added = archive::read_catalog({{name, 0, 0}});
-  if (added.empty() || added.front().origin.kind != archive::Origin::Kind::kNone) return;
-  const auto catalog = archive::read_catalog(objects_with(""));
-  if (catalog.empty() || archive::find_chain(catalog, added.front().id) != nullptr) return;
-  const auto is_proven = [this](const auto& chain) { return vouches_for_a_part(writers_, chain); };
-  if (std::ranges::none_of(catalog, is_proven)) has_lacked_proof_ = true;
+void Archivist::load_note() {
+  const datadir::Paths paths("/data");
+  settings_ = dependencies_.storage.settings_of(member_);
+  base::FileSystem& disk = dependencies_.disk;
+  if (!wal::exists(disk, paths.wal) || !disk.exists(paths.archive_writers()))
+    dependencies_.remembered.clear();
+  if (settings_) note_ = policy::load_archive_note(disk, paths, dependencies_.log);
+  if (dependencies_.has_disk_failed()) dependencies_.remembered.clear();
 }
 
 void Archivist::start(node::LocalNode& node) {
   node_ = &node;
-  start_on(store_.for_members());
+  restart_stage();
 }
 
-void Archivist::start_on(archive::Store& access) {
-  keeper_.reset();
-  writer_.reset();
-  access_ = &access;
-  node::LocalNode& node = *node_;
-  const node::NodeStatus status = node.status();
-  const auto read_db = [&node](auto done) { node.read_db(std::move(done)); };
-  const auto hash = [&node](Revision at, auto done) { done(hash_for_base(node, at)); };
-  const auto new_id = [this] { return static_cast<archive::WriterId>(ids_.next()); };
-  writers_.emplace(new_id(), store_.saved_writers(status.member_id), status.committed, status.term);
-  writer_ = std::make_unique<archive::LogWriter>(
-      access, *writers_,
-      archive::LogWriter::Options{.cluster = status.cluster_id, .member = status.member_id},
-      archive::LogWriter::Dependencies{
-          .read_db = read_db,
-          .position =
-              [&node] {
-                return archive::Position{node.status().applied, node.view()->revision()};
-              },
-          .new_writer_id = new_id},
-      archive::Metrics(), clock_, log_);
-  keeper_ = std::make_unique<archive::Keeper>(
-      access, no_files_, *writer_,
-      archive::Keeper::Options{
-          .cluster = status.cluster_id,
-          .member = status.member_id,
-          .base_interval_ns = 10 * kSecond,
-          .tidy_interval_ns = 4 * kSecond,
-          .keep = {.age_ms = store_.keeps_ms(), .bases = 2, .needs_check = false}},
-      archive::Keeper::Dependencies{.read_db = read_db,
-                                    .hash = hash,
-                                    .is_checker = [] { return false; },
-                                    .has_free_space = [](std::uint64_t) { return true; }},
-      archive::Metrics(), clock_, log_);
+void Archivist::restart_stage() {
+  process_.reset();
+  if (!settings_) return;
+  process_ = std::make_unique<Process>();
+  process_->check = std::make_shared<SettingsCheck>(node_->status().member_id, *settings_,
+                                                    dependencies_.remembered);
+  const auto open_store = [this](Thread thread) -> archive::Store& {
+    auto& store = process_->stores[std::to_underlying(thread)];
+    store = std::make_unique<Access>(*this, thread);
+    if (settings_->has_key) store = with_key(std::move(store));
+    return *store;
+  };
+  const auto waker = [this](Thread thread) {
+    return [due_ns = process_->due_ns, thread] { (*due_ns)[std::to_underlying(thread)] = 0; };
+  };
+  process_->stage.emplace(
+      *node_,
+      policy::ArchiveStage::Options{.paths = datadir::Paths("/data"),
+                                    .note = note_,
+                                    .settings = *settings_,
+                                    .interval = std::chrono::milliseconds(500),
+                                    .base_interval = std::chrono::seconds(10),
+                                    .tidy_interval = std::chrono::seconds(4)},
+      policy::ArchiveStage::Dependencies{
+          .log_store = open_store(Thread::kLog),
+          .work_store = open_store(Thread::kWork),
+          .files = dependencies_.disk,
+          .metrics = process_->metrics,
+          .clock = dependencies_.clock,
+          .log = dependencies_.log,
+          .ask_peer = std::bind_front(&Archivist::ask, this),
+          .new_writer_id = [this] { return static_cast<archive::WriterId>(rng_.next()); },
+          .wake = waker(Thread::kLog),
+          .wake_work = waker(Thread::kWork)});
 }
 
-void Archivist::step() {
-  if (archive::Store& access = store_.for_members(); &access != access_) start_on(access);
-  const node::NodeStatus status = node_->status();
-  writer_->set_turn(status.leader == status.member_id);
-  writers_->add(store_.writers());
-  writer_->step();
-  store_.report(writers_->to_report(status.applied).writers);
-  store_.saved_writers(status.member_id) = writers_->to_save(status.term);
-  keeper_->step();
+// Shows the question and its answer to the checks.
+void Archivist::ask(const node::PeerRequest& request,
+                    std::function<void(Result<node::PeerResponse>)> done) {
+  const auto view = node_->cluster();
+  const auto asked = std::ranges::find(view->members, request.urls, &cluster::Member::peer_urls);
+  CHECK(asked != view->members.end(), member_);
+  process_->check->see_question(asked->id);
+  // Without a leader, the asked member may not belong to the cluster any more.
+  const auto writers = node_->status().leader != MemberId(0) ? process_->heard_writers : nullptr;
+  dependencies_.ask_peer(
+      request, [check = process_->check, writers, id = asked->id, done = std::move(done),
+                &scheduler = dependencies_.scheduler](Result<node::PeerResponse> answer) {
+        if (answer && answer->status == 404) check->see_report(id, {}, scheduler.now_ns());
+        if (answer && answer->status == 200) {
+          const policy::ArchiveReport report = policy::read_archive_report(answer->body).value();
+          check->see_report(id, report, scheduler.now_ns());
+          if (writers) (*writers)[id] = report.writers;
+        }
+        done(std::move(answer));
+      });
+}
+
+std::int64_t Archivist::poll(Thread thread) {
+  if (dependencies_.storage.settings_of(member_) != settings_) {
+    load_note();
+    restart_stage();
+  }
+  const auto pause_ns = kMillisecond + static_cast<std::int64_t>(rng_.below(kPollArchiveNs));
+  if (!process_) return pause_ns;
+  std::int64_t& due_ns = (*process_->due_ns)[std::to_underlying(thread)];
+  const std::int64_t now_ns = dependencies_.clock.monotonic_ns();
+  if (now_ns < due_ns) return pause_ns;
+  due_ns = INT64_MAX;  // The step may wake its own thread.
+  has_called_storage_ = false;
+  const std::int64_t again_ns =
+      thread == Thread::kLog ? step_log(now_ns) : process_->stage->step_work(now_ns);
+  due_ns = std::min(due_ns, again_ns);
+  if (dependencies_.has_disk_failed()) dependencies_.remembered.clear();
+  return has_called_storage_ ? dependencies_.storage.delay_ns() : pause_ns;
+}
+
+std::int64_t Archivist::step_log(std::int64_t now_ns) {
+  process_->check->see_members(*node_->cluster(), dependencies_.scheduler.now_ns());
+  dependencies_.remembered = process_->check->last_reported();
+  return process_->stage->step(now_ns);
+}
+
+void Archivist::finish() {
+  if (!process_) return;
+  process_->stage->finish();
+  dependencies_.remembered = process_->check->last_reported();
+  if (dependencies_.has_disk_failed()) dependencies_.remembered.clear();
+}
+
+void Archivist::judge(const std::optional<std::string>& fault) const {
+  if (fault) dependencies_.violation(*fault);
+}
+
+node::PeerResponse Archivist::page() const {
+  if (!process_) return {.status = 404};
+  return {200, to_json(process_->stage->report())};
+}
+
+std::optional<archive::Writing> Archivist::writing() const {
+  return process_ ? process_->stage->writer().writing() : std::nullopt;
+}
+
+bool Archivist::wants_deltas() const {
+  return process_ && process_->stage->writer().wants_deltas();
+}
+
+void Archivist::take(apply::Delta delta) {
+  if (process_) process_->stage->writer().take(std::move(delta));
 }
 
 }  // namespace etcd::sim

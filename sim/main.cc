@@ -123,6 +123,7 @@ constexpr NamedCount kNamedCounts[] = {
     {&Counts::damaged, "damaged members noticed"},
     {&Counts::scenes_played, "scenes played"},
     {&Counts::restored, "archives restored"},
+    {&Counts::split, "archives with two histories"},
     {&Counts::undecided, "keys undecided"},
 };
 

@@ -152,15 +152,16 @@ void Member::begin_running() {
   for (std::size_t stage = 0; stage < kStages; ++stage) schedule(stage, around_.scheduler.now_ns() + work_ns(stage));
   if (!archivist_) return;
   archivist_->start(*node_);
-  archive_later();
+  archive_later(Archivist::Thread::kLog, 0);
+  archive_later(Archivist::Thread::kWork, 0);
 }
 
-// The threads of the archive wait for its storage.
-void Member::archive_later() {
-  around_.scheduler.after(around_.archive->delay_ns(), [this, life = life_] {
+void Member::archive_later(Archivist::Thread thread, std::int64_t delay_ns) {
+  around_.scheduler.after(delay_ns, [this, thread, life = life_] {
     if (life != life_) return;
-    run([this](node::LocalNode&) { archivist_->step(); });
-    if (life == life_) archive_later();
+    std::int64_t next_ns = std::min(paused_until_ns_ - around_.scheduler.now_ns(), kSecond);
+    if (next_ns <= 0) run([&](node::LocalNode&) { next_ns = archivist_->poll(thread); });
+    if (life == life_) archive_later(thread, next_ns);
   });
 }
 
@@ -313,9 +314,10 @@ void Member::stop() {
   if (!is_up()) return;
   note("is asked to stop", life_);
   stopping_ = true;
-  run([](node::LocalNode& node) {
+  run([this](node::LocalNode& node) {
     node.stop_waiting();
     node.close();
+    if (archivist_) archivist_->finish();
   });
   stopping_ = false;
   if (is_up()) end(false);

@@ -219,6 +219,7 @@ class Member : public node::Transport {
   member::Intent intent();
   policy::RepairOptions repair_options();
   policy::WitnessOptions witness_options();
+  std::unique_ptr<Archivist> make_archivist();
   void restart_itself();
   Status begin_standby();
   Status open_node(node::NodeOptions options, policy::RepairOptions repair);
@@ -250,7 +251,7 @@ class Member : public node::Transport {
   void wake_stages();
   void schedule(std::size_t stage, std::int64_t at_ns);
   void step(std::size_t stage);
-  void archive_later();
+  void archive_later(Archivist::Thread thread, std::int64_t delay_ns);
   void tick_clock();
   std::int64_t work_ns(std::size_t stage);
   void note(const char* what, std::uint64_t a = 0, std::uint64_t b = 0);
@@ -280,6 +281,7 @@ class Member : public node::Transport {
   bool has_damaged_log_ = false;
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<Archivist> archivist_;
+  policy::SettingsByVoter remembered_settings_;  // See Archivist::Dependencies.
   std::uint64_t life_ = 0;
   // Of the life before, by path, which runs without them.
   std::map<std::string, std::string> index_files_;

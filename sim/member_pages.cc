@@ -94,6 +94,10 @@ void Member::serve(const node::PeerRequest& request, Respond respond) {
   run([&](node::LocalNode& node) {
     if (has_repair_pages() && request.target == node::kDbRequestPath)
       return respond(node::PeerResponse{.status = node.send_db(request.sender) ? 202 : 503});
+    if (request.target == policy::kArchivePath) {
+      if (paused_until_ns_ <= around_.scheduler.now_ns()) respond(archivist_->page());
+      return;
+    }
     if (request.target == policy::kWitnessPath)
       return serve_witness(request.body, std::move(respond));
     const bool is_state =

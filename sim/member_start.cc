@@ -112,6 +112,21 @@ policy::RepairOptions Member::repair_options() {
   return options;
 }
 
+std::unique_ptr<Archivist> Member::make_archivist() {
+  return std::make_unique<Archivist>(
+      number(), static_cast<std::uint64_t>(number()) << 32 | life_,
+      Archivist::Dependencies{
+          .storage = *around_.archive,
+          .scheduler = around_.scheduler,
+          .disk = disk_,
+          .clock = clock_,
+          .log = logger_,
+          .ask_peer = std::bind_front(&Network::ask, &around_.network, std::ref(*this)),
+          .remembered = remembered_settings_,
+          .has_disk_failed = [this] { return has_had_disk_error_ || has_lost_power(); },
+          .violation = [this](const std::string& what) { around_.violation(*this, what); }});
+}
+
 // An operator who has added the member gives it the list of that moment.
 member::Intent Member::intent() {
   member::Intent intent{.node = options(),
@@ -199,11 +214,7 @@ Status Member::open_node(node::NodeOptions options, policy::RepairOptions repair
       has_damaged_log_ = damaged_ = damaged_ && !join && has_damaged_log_;
     }
   }
-  if (around_.archive != nullptr) {
-    const auto process =
-        static_cast<std::uint32_t>(origin_.number * 1000) + static_cast<std::uint32_t>(life_);
-    archivist_ = std::make_unique<Archivist>(*around_.archive, clock_, logger_, process);
-  }
+  if (around_.archive != nullptr) archivist_ = make_archivist();
   options.apply.archive = archivist_.get();
   // Only damage that a scene has made may be repaired. Any other fault is a violation.
   if (!damaged_ || !around_.profile.repairs) options.start.on_fault = [](const node::Fault&) {};

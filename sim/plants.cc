@@ -105,6 +105,8 @@ std::vector<std::string_view> planted_bugs() {
           "archive_counts_unfinished_bases",
           "archive_cut_delta_loses_leases",
           "archive_delta_after_the_cut",
+          "archive_expires_by_its_own_retention",
+          "archive_ignores_the_key_holder",
           "archive_not_whole_after_a_hand_over",
           "archive_removes_before_it_merges",
           "asker_confirms_before_a_commit",

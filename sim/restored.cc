@@ -64,28 +64,44 @@ bool has_stored_all(Member& member) {
 
 }  // namespace
 
-// A member that has stored everything, and its db.
-Member* World::wait_for_archive() {
-  Member* writer = nullptr;
-  const auto is_stored = [&] {
-    writer = nullptr;
-    for (const auto& member : members_) {
-      if (member->is_up() && has_stored_all(*member)) writer = member.get();
-    }
-    return writer != nullptr;
+// Of the voters that have all that the archive needs, the leader or else the one with the lowest
+// id. Returns nullptr if there is none.
+Member* World::promised_writer() {
+  const Member* const leading = leader();
+  const auto rank = [&](const Member* member) {
+    return std::pair(member != leading, member->id());
   };
-  wait_until(is_stored, kArchiveLimitNs);
-  return writer;
+  Member* first = nullptr;
+  for (const auto& member : members_) {
+    const auto settings = archive_.settings_of(member->number());
+    if (!member->is_up() || !settings || settings->has_key != archive_.is_encrypted()) continue;
+    if (std::ranges::count(status_of(*member).conf_state.voters, member->id()) == 0) continue;
+    if (first == nullptr || rank(member.get()) < rank(first)) first = member.get();
+  }
+  return first;
+}
+
+// Returns the promised writer, once it has stored everything and no other member writes.
+Member* World::wait_for_archive() {
+  if (promised_writer() == nullptr) archive_.give_all_the_same_settings();
+  Member* writer = nullptr;
+  const auto is_other_writer = [&](const auto& member) {
+    return member.get() != writer && member->is_up() && member->archivist()->writing();
+  };
+  const auto is_stored = [&] {
+    writer = promised_writer();
+    return writer != nullptr && has_stored_all(*writer) &&
+           std::ranges::none_of(members_, is_other_writer);
+  };
+  return wait_until(is_stored, kArchiveLimitNs) ? writer : nullptr;
 }
 
 // Members have things of their own to say in the log: they may do so while this looks.
 void World::check_archive() {
-  if (const std::string& name = archive_.changed_without_key(); !name.empty())
-    return violate(nullptr, "a member without the archive's key has stored or removed " + name);
   for (int attempt = 0; attempt < 10 && !violation_; ++attempt) {
     Member* writer = wait_for_archive();
     if (writer == nullptr)
-      return violate(nullptr, "the archive does not catch up, though nothing is wrong any more");
+      return violate(nullptr, "the archive lags or has the wrong writer, though nothing is wrong");
     archive::Target target;
     if (archive_.has_lacked_proof()) target.history = writer->archivist()->writing()->chain.history;
     const auto db = std::make_shared<std::optional<bolt::ReadTx>>();
@@ -112,6 +128,7 @@ bool World::check_restored(const bolt::ReadTx& member, const archive::Target& ta
   }
   for (const archive::Base& base : newest->history->bases) {
     if (!base.is_complete || base.index < stretches.back().first->index) continue;
+    if (base.lock != archive::Lock::kNone) continue;  // It is from before the encryption.
     if (!check_restored_from(member, {.history = newest->history, .base = &base})) return false;
     if (violation_) return true;
   }
@@ -148,6 +165,7 @@ void World::check_leases(Revision newest, archive::Target target) {
   const bool is_too_old = !source && source.error().code == Errc::kNotExist;
   if (is_too_old) return;
   if (!source) return violate(nullptr, "can't find a revision: " + describe(source.error()));
+  if (source->base->lock != archive::Lock::kNone) return;  // It is from before the encryption.
   const auto restored = restore_from(archive_, disk, *source);
   if (!restored) return violate(nullptr, "can't restore: " + describe(restored.error()));
   if (const auto key = archive::testing::key_without_lease((*restored)->begin_read()))

@@ -118,6 +118,7 @@ Report World::run() {
   report.damaged = damaged_;
   report.scenes_played = scenes_played_;
   report.restored = restored_;
+  report.split = archive_.has_lacked_proof() ? 1 : 0;
   for (const auto& watcher : watchers_) {
     report.events_told += watcher->events();
     report.progress_told += watcher->progress();

@@ -56,6 +56,7 @@ struct Counts {
   std::uint64_t damaged = 0;        // members whose damage was noticed
   std::uint64_t scenes_played = 0;  // to their end
   std::uint64_t restored = 0;       // archives, each to two states
+  std::uint64_t split = 0;          // archives with a second history, for lack of proof
   std::uint64_t undecided = 0;      // keys whose history takes too long to check
 };
 
@@ -249,6 +250,7 @@ class World {
   std::map<int, std::uint32_t> hash_all();
   void read_everything(bool through_each);
   void check_archive();
+  Member* promised_writer();
   Member* wait_for_archive();
   bool check_restored(const bolt::ReadTx& member, const archive::Target& target);
   bool check_restored_from(const bolt::ReadTx& member, const archive::Source& source);

@@ -255,7 +255,7 @@ void Member::start() {
   verify_.add([this](std::int64_t) { return verifier_.step(); });
   clock_.start();
   LoopThread& peers = peer_side_.start(*managed_);
-  if (archive_) archive_->start(*node_, peer_side_.access());
+  if (archive_) archive_->start(*node_);
   for (auto& io : io_) io->start();
   for (auto& handshakes : handshakes_) handshakes->start();
   work_.start();

@@ -1,10 +1,10 @@
-#include "member/archive_sharing.h"
+#include "policy/archive/sharing.h"
 
 #include <utility>
 
 #include "archive/catalog.h"
 
-namespace etcd::member {
+namespace etcd::policy {
 
 namespace {
 
@@ -15,16 +15,9 @@ constexpr std::chrono::seconds kPauseAfterFurtherMiss{5};
 
 }  // namespace
 
-ArchiveSharing::ArchiveSharing(archive::Store& store, ClusterId cluster, base::Metrics& metrics,
-                               base::Logger& log)
-    : store_(store),
-      cluster_folder_(archive::cluster_folder(cluster)),
-      metrics_(metrics),
-      log_(log) {}
-
 // One miss does not count: a network file system may show a new file late.
 void ArchiveSharing::look_for(const std::string& folder, std::chrono::nanoseconds now) {
-  if (!folder.starts_with(cluster_folder_) || folder.find("..") != std::string::npos) return;
+  if (!folder.starts_with(archive::cluster_folder(cluster_)) || folder.contains("..")) return;
   const bool is_new = std::exchange(folder_, folder) != folder;
   if (now < next_look_ && (!is_new || has_missed_)) return;
   const auto found = store_.get(folder + std::string(archive::kBaseDescription));
@@ -51,4 +44,4 @@ void ArchiveSharing::set(bool is_shared) {
                           [this] { return is_shared_ ? 1 : 0; });
 }
 
-}  // namespace etcd::member
+}  // namespace etcd::policy

@@ -16,13 +16,14 @@
 #include "base/log.h"
 #include "base/metrics.h"
 
-namespace etcd::member {
+namespace etcd::policy {
 
 class ArchiveSharing {
  public:
   // The references must outlive it, and `metrics` must not be scraped after it is gone.
   ArchiveSharing(archive::Store& store, ClusterId cluster, base::Metrics& metrics,
-                 base::Logger& log);
+                 base::Logger& log)
+      : store_(store), cluster_(cluster), metrics_(metrics), log_(log) {}
 
   // `folder` has a copy of the db that another member has stored. Reads its description
   // if a look is due, and then blocks.
@@ -34,7 +35,7 @@ class ArchiveSharing {
   void set(bool is_shared);
 
   archive::Store& store_;
-  const std::string cluster_folder_;
+  const ClusterId cluster_;
   base::Metrics& metrics_;
   base::Logger& log_;
   std::string folder_;
@@ -44,4 +45,4 @@ class ArchiveSharing {
   std::atomic<bool> is_shared_ = true;
 };
 
-}  // namespace etcd::member
+}  // namespace etcd::policy

@@ -1,16 +1,14 @@
-#include "member/archive_settings.h"
-
 #include <gtest/gtest.h>
 
-#include "member/archive_turn.h"
+#include "policy/archive/turn.h"
 
-namespace etcd::member {
+namespace etcd::policy {
 namespace {
 
 // The member under test has the id 1.
 class VoterSettingsTest : public ::testing::Test {
  protected:
-  using KeyHolder = VoterSettings::KeyHolder;
+  using KeyHolder = ArchiveTurn::KeyHolder;
   static constexpr ArchiveSettings kWeak{};
   static constexpr ArchiveSettings kStrict{true, std::chrono::seconds(90), 5, true};
   static constexpr archive::Keep kOwn{.age_ms = 7, .bases = 2, .needs_check = false};
@@ -19,18 +17,21 @@ class VoterSettingsTest : public ::testing::Test {
     for (const std::uint64_t id : {1, 2, 3, 4})
       view_.members.push_back({.id = MemberId(id), .is_learner = id == 4});
     voters_.set_members(view_);
-    voters_.heard(MemberId(2), {kWeak});
+    hear(2, kWeak);
   }
-  static void end_rounds(VoterSettings& voters, int count) {
+  void hear(std::uint64_t member, const ArchiveSettings& settings) {
+    voters_.heard(MemberId(member), ArchiveReport{.settings = settings}, 0);
+  }
+  static void end_rounds(ArchiveTurn& voters, int count) {
     for (; count > 0; --count) voters.end_round();
   }
 
   cluster::View view_;
-  VoterSettings voters_{MemberId(1), {}};
+  ArchiveTurn voters_{MemberId(1), 0};
 };
 
 TEST_F(VoterSettingsTest, WaitsOnlyBrieflyForAFirstAnswer) {
-  end_rounds(voters_, VoterSettings::kFirstAnswerRounds - 1);
+  end_rounds(voters_, ArchiveTurn::kFirstAnswerRounds - 1);
   EXPECT_EQ(voters_.key_holder(), KeyHolder::kUnknown);
   EXPECT_FALSE(voters_.longest(kOwn));
   voters_.end_round();
@@ -39,22 +40,21 @@ TEST_F(VoterSettingsTest, WaitsOnlyBrieflyForAFirstAnswer) {
 }
 
 TEST_F(VoterSettingsTest, CountsAKeyUntilItsVoterIsDownOrFenced) {
-  voters_.heard(MemberId(3), {kStrict});
-  end_rounds(voters_, VoterSettings::kKeyHolderRounds - 1);
+  hear(3, kStrict);
+  end_rounds(voters_, ArchiveTurn::kKeyHolderRounds - 1);
   EXPECT_EQ(voters_.key_holder(), KeyHolder::kRunning);
   voters_.end_round();
   EXPECT_EQ(voters_.key_holder(), KeyHolder::kAbsent);
-  voters_.heard(MemberId(3), {kStrict});
+  hear(3, kStrict);
   EXPECT_EQ(voters_.key_holder(), KeyHolder::kRunning);
-  voters_.heard(MemberId(3), {.settings = kStrict, .is_fenced = true});
+  voters_.heard(MemberId(3), ArchiveReport{.wrote_wrong_state = true, .settings = kStrict}, 0);
   EXPECT_EQ(voters_.key_holder(), KeyHolder::kAbsent);
 }
 
 TEST_F(VoterSettingsTest, KeepsTheRetentionOfAnAbsentVoterUntilItsRemoval) {
-  voters_.heard(MemberId(3), {kStrict});
-  base::JsonWriter json;
-  write_voters(voters_.last_reported(), json.begin_object());
-  VoterSettings restarted(MemberId(1), read_voters(json.end_object().take()));
+  hear(3, kStrict);
+  const std::string note = to_json(ArchiveNote{.voters = voters_.last_reported()});
+  ArchiveTurn restarted(MemberId(1), 0, {}, read_archive_note(note).voters);
   restarted.set_members(view_);
   end_rounds(restarted, 100);
   const archive::Keep keep = restarted.longest(kOwn).value();
@@ -67,9 +67,9 @@ TEST_F(VoterSettingsTest, KeepsTheRetentionOfAnAbsentVoterUntilItsRemoval) {
 }
 
 TEST_F(VoterSettingsTest, IgnoresLearnersAndVotersThatReportNothing) {
-  voters_.heard(MemberId(4), {kStrict});
-  voters_.heard(MemberId(3), {kStrict});
-  voters_.heard(MemberId(3), {});
+  hear(4, kStrict);
+  hear(3, kStrict);
+  voters_.heard(MemberId(3), std::nullopt, 0);
   EXPECT_EQ(voters_.key_holder(), KeyHolder::kNone);
   EXPECT_EQ(voters_.longest(kOwn).value().age_ms, 7);
 }
@@ -78,8 +78,20 @@ TEST_F(VoterSettingsTest, ReadsASavedFile) {
   const std::string file = R"({"version":1,"writers":[],"term":2,"voters":[{"id":"a","settings":
       {"hasKey":true,"keepMilliseconds":90000,"keepBases":5,"checks":true}},
       {"id":"b","settings":{"keepMilliseconds":-5}},{"id":"c"}]})";
-  EXPECT_EQ(read_voters(file), (SettingsByVoter{{MemberId(10), kStrict}}));
+  EXPECT_EQ(read_archive_note(file).voters, (SettingsByVoter{{MemberId(10), kStrict}}));
   EXPECT_TRUE(archive::read_writer_list(file));
+}
+
+TEST(ArchiveNote, WritesTheFileThatItHasRead) {
+  const std::string file =
+      R"({"version":1,"writers":[{"id":"7","index":9}],"term":2,"successorMark":"0",)"
+      R"("voters":[{"id":"a","settings":)"
+      R"({"hasKey":true,"keepMilliseconds":90000,"keepBases":5,"checks":true}}],)"
+      R"("mount":{"archive":"/mnt/etcd","point":"/mnt"},"wasDisputed":true})";
+  EXPECT_EQ(to_json(read_archive_note(file)), file + "\n");
+  EXPECT_EQ(to_json(ArchiveNote()),
+            R"({"version":1,"writers":[],"term":0,"successorMark":"0","voters":[]})"
+            "\n");
 }
 
 TEST_F(VoterSettingsTest, ReadsReportsWithAndWithoutSettings) {
@@ -88,4 +100,4 @@ TEST_F(VoterSettingsTest, ReadsReportsWithAndWithoutSettings) {
 }
 
 }  // namespace
-}  // namespace etcd::member
+}  // namespace etcd::policy

@@ -4,18 +4,16 @@
 #include <string_view>
 
 #include "base/check.h"
-#include "member/archive_turn.h"
+#include "policy/archive/formats.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  using namespace etcd::member;
+  using namespace etcd::policy;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   if (const auto report = read_archive_report(text)) {
     const auto again = read_archive_report(to_json(ArchiveReport{.settings = report->settings}));
     CHECK(again && again->settings == report->settings, size);
   }
-  const SettingsByVoter voters = read_voters(text);
-  etcd::base::JsonWriter json;
-  write_voters(voters, json.begin_object());
-  CHECK(read_voters(json.end_object().take()) == voters, size);
+  const ArchiveNote note = read_archive_note(text);
+  CHECK(read_archive_note(to_json(note)).voters == note.voters, size);
   return 0;
 }

@@ -1,8 +1,8 @@
-#include "member/archive_turn.h"
+#include "policy/archive/turn.h"
 
 #include <gtest/gtest.h>
 
-namespace etcd::member {
+namespace etcd::policy {
 namespace {
 
 constexpr std::int64_t kSecondNs = 1'000'000'000;
@@ -23,6 +23,7 @@ cluster::View three_voters_and_a_learner() {
 // Member 2, ten seconds after its start.
 class Turn : public ::testing::Test {
  protected:
+  Turn() { turn_.set_members(view_); }
   void look(std::uint64_t leader) { turn_.look(view_, MemberId(leader), now_ns_); }
   void hear(std::uint64_t member, const ArchiveReport& report) {
     turn_.heard(MemberId(member), report, now_ns_);
@@ -93,6 +94,7 @@ TEST_F(Turn, GivesTheCheckToTheLastWithAnArchive) {
 TEST_F(Turn, SkipsMembersWithoutAKey) {
   ArchiveTurn with_key(MemberId(2), 0, {.has_key = true});
   const ArchiveReport without_key{.is_writing = true, .settings = ArchiveSettings{.checks = true}};
+  with_key.set_members(view_);
   for (const std::uint64_t id : {1, 3}) with_key.heard(MemberId(id), without_key, now_ns_);
   with_key.look(view_, MemberId(1), now_ns_);
   EXPECT_TRUE(with_key.is_writer());
@@ -116,6 +118,7 @@ TEST(ArchiveReport, ReadsWhatItWrote) {
 
 TEST(ArchiveTurnWithAnotherWriter, KnowsItsBaseWhileItReports) {
   ArchiveTurn turn(MemberId(1), 0);
+  turn.set_members(three_voters_and_a_learner());
   turn.heard(MemberId(2), *read_archive_report(to_json(ArchiveReport{.base = "a/b/"})), 1);
   EXPECT_EQ(turn.base_of_other_writer(2), "a/b/");
   EXPECT_EQ(turn.base_of_other_writer(10'000'000'000), "");
@@ -123,6 +126,7 @@ TEST(ArchiveTurnWithAnotherWriter, KnowsItsBaseWhileItReports) {
 
 TEST(ArchiveTurnAfterAFence, AsksOnceForANewBase) {
   ArchiveTurn turn(MemberId(1), 0);
+  turn.set_members(three_voters_and_a_learner());
   turn.heard(MemberId(2), *read_archive_report(to_json(ArchiveReport{.is_writing = true})), 1);
   EXPECT_FALSE(turn.take_need_for_base());
   const auto fenced = *read_archive_report(to_json(ArchiveReport{.wrote_wrong_state = true}));
@@ -132,8 +136,16 @@ TEST(ArchiveTurnAfterAFence, AsksOnceForANewBase) {
   EXPECT_FALSE(turn.take_need_for_base());
 }
 
+TEST(ArchiveTurnAfterAFence, AsksForANewBaseIfTheAnswerComesAfterTheRemoval) {
+  ArchiveTurn turn(MemberId(1), 0);
+  turn.set_members(three_voters_and_a_learner());
+  turn.heard(MemberId(9), ArchiveReport{.wrote_wrong_state = true}, 1);
+  EXPECT_TRUE(turn.take_need_for_base());
+}
+
 TEST(ArchiveTurnAfterADispute, AsksOnceForANewBase) {
   ArchiveTurn turn(MemberId(1), 0);
+  turn.set_members(three_voters_and_a_learner());
   const auto needs_base_after = [&](std::uint64_t disputes) {
     const ArchiveReport report{.settled_disputes = disputes};
     turn.heard(MemberId(2), *read_archive_report(to_json(report)), 1);
@@ -147,4 +159,4 @@ TEST(ArchiveTurnAfterADispute, AsksOnceForANewBase) {
 }
 
 }  // namespace
-}  // namespace etcd::member
+}  // namespace etcd::policy

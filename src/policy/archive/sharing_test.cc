@@ -1,11 +1,11 @@
-#include "member/archive_sharing.h"
+#include "policy/archive/sharing.h"
 
 #include <gtest/gtest.h>
 
 #include "archive/catalog.h"
 #include "archive/testing/memory_store.h"
 
-namespace etcd::member {
+namespace etcd::policy {
 namespace {
 
 class ArchiveSharingTest : public ::testing::Test {
@@ -41,4 +41,4 @@ TEST_F(ArchiveSharingTest, ReadsNothingOutsideOfItsClustersFolder) {
 }
 
 }  // namespace
-}  // namespace etcd::member
+}  // namespace etcd::policy
