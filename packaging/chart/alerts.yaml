@@ -133,7 +133,7 @@ groups:
           summary: "The leader of {{ $labels.job }} changed {{ $value | humanize }} times in 15 minutes."
           action: "Look for slow disks and a slow network; raise --heartbeat-interval and --election-timeout."
       - alert: EtcdSlowDisk
-        expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 0.1
+        expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 0.128
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -177,7 +177,12 @@ groups:
           summary: "The database of {{ $labels.instance }} is full; the cluster refuses writes."
           action: "See docs/emergencies/troubleshooting.md#database-full."
       - alert: EtcdDatabaseNearlyFull
-        expr: etcd_mvcc_db_total_size_in_use_in_bytes / etcd_server_quota_backend_bytes > 0.8
+        # The quota of Go's etcd applies to the file, with its free pages.
+        expr: |-
+          (
+            etcd_mvcc_db_total_size_in_bytes unless on (job, namespace, instance) etcdpp_build_info
+            or etcd_mvcc_db_total_size_in_use_in_bytes
+          ) / etcd_server_quota_backend_bytes > 0.8
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "console/files.h"
+#include "console/replay.h"
 #include "rpc/gzip.h"
 
 namespace etcd::console {
@@ -100,11 +101,17 @@ void Console::serve_api(std::string_view name, const rpc::HttpRequest& request,
     const auto on_response = [answer](const rpc::GrpcStatus& status, base::Rope message) {
       answer(call_response(status, std::move(message)));
     };
+    if (*method == kWatchMethod)
+      return reply->keep(replay(host_, request, reply->client(), on_response));
     return reply->keep(host_.call(*method, request, reply->client(), on_response));
+  }
+  if (name == "logout" && request.method == "POST") {
+    host_.log_out(request);
+    return answer({});
   }
   if (request.method != "GET") return answer(rpc::method_not_allowed("GET"));
   if (name == "host") return answer({.body = base::Rope(host_.describe())});
-  if (name == "doctor") return host_.examine(answer);
+  if (name == "doctor") return reply->keep(host_.examine(request, reply->client(), answer));
   const auto page = take_prefix(name, "page/") ? allowed_page(name, request) : std::nullopt;
   if (!page) return answer(rpc::not_found());
   if (Host::Work work = host_.read_page(*page, request, answer)) reply->keep(std::move(work));

@@ -6,6 +6,8 @@
 //   GET  /console/api/page/NAME      an HTTP page of a member
 //   POST /console/api/call/KV/Range  a gRPC call. The field Grpc-Status of the answer has the code,
 //                                    and the body has the response or the text of the error.
+//                                    Watch/Watch is answered by replay().
+//   POST /console/api/logout         Host::log_out()
 //
 // Owner: the program. It is immutable, so all loops share it.
 #pragma once

@@ -6,7 +6,10 @@
 #include <thread>
 
 #include "base/testing/kept_lines.h"
+#include "client/encoding.h"
+#include "client/messages.h"
 #include "console/files.h"
+#include "console/logins.h"
 #include "rpc/server.h"
 #include "rpc/testing/socket_client.h"
 
@@ -35,6 +38,14 @@ struct EchoHost : Host {
           .body = base::Rope(page.target())});
     return nullptr;
   }
+
+  // These need a member, so tests/e2e/console has their tests.
+  rpc::Loop& loop() const override { std::abort(); }
+  std::unique_ptr<Stream> watch(const rpc::HttpRequest&, const rpc::LocalClient&,
+                                StreamEvents) override {
+    std::abort();
+  }
+  Work examine(const rpc::HttpRequest&, const rpc::LocalClient&, OnPage) override { std::abort(); }
 
   std::promise<void> started;
   std::promise<void> cancelled;
@@ -85,6 +96,19 @@ TEST(Files, TakeAtMost200Kilobytes) {
     EXPECT_EQ(file.gzipped.substr(4, 4), std::string(4, '\0')) << file.name << " has a time stamp";
   }
   EXPECT_LE(bytes, 200'000u);
+}
+
+TEST(Logins, KeepsABoundedNumberOfTokens) {
+  Logins logins;
+  for (std::size_t i = 0; i <= Logins::kMaxLogins; ++i) {
+    client::AuthenticateResponse response;
+    response.token = "secret";
+    EXPECT_FALSE(logins.hide_token(client::encode(response), std::to_string(i)).contains("secret"));
+  }
+  logins.forget("2");
+  EXPECT_EQ(logins.token_of("0"), "0");
+  EXPECT_EQ(logins.token_of("1"), "secret");
+  EXPECT_EQ(logins.token_of("2"), "2");
 }
 
 TEST_F(ConsoleTest, ServesFilesCompressedOnlyOnRequest) {

@@ -14,12 +14,17 @@ namespace {
 constexpr std::string_view kPackage = "/etcdserverpb.";
 
 // Txn and Alarm are missing because they can write.
-constexpr std::array<std::string_view, 10> kAllowedMethods = {
-    "/etcdserverpb.KV/Range",           "/etcdserverpb.Maintenance/Status",
-    "/etcdserverpb.Cluster/MemberList", "/etcdserverpb.Lease/LeaseTimeToLive",
-    "/etcdserverpb.Lease/LeaseLeases",  "/etcdserverpb.Auth/Authenticate",
-    "/etcdserverpb.Auth/UserGet",       "/etcdserverpb.Auth/UserList",
-    "/etcdserverpb.Auth/RoleGet",       "/etcdserverpb.Auth/RoleList"};
+constexpr std::array<std::string_view, 11> kAllowedMethods = {"/etcdserverpb.KV/Range",
+                                                              "/etcdserverpb.Maintenance/Status",
+                                                              "/etcdserverpb.Cluster/MemberList",
+                                                              "/etcdserverpb.Lease/LeaseTimeToLive",
+                                                              "/etcdserverpb.Lease/LeaseLeases",
+                                                              "/etcdserverpb.Auth/Authenticate",
+                                                              "/etcdserverpb.Auth/UserGet",
+                                                              "/etcdserverpb.Auth/UserList",
+                                                              "/etcdserverpb.Auth/RoleGet",
+                                                              "/etcdserverpb.Auth/RoleList",
+                                                              kWatchMethod};
 
 struct AllowedPage {
   std::string_view name;

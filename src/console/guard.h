@@ -11,6 +11,8 @@
 
 namespace etcd::console {
 
+inline constexpr std::string_view kWatchMethod = "/etcdserverpb.Watch/Watch";
+
 struct Access {
   bool is_local_only = true;
   // Without TLS, the Host field must have one of these names, "localhost" or an IP address.

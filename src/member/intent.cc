@@ -72,6 +72,24 @@ policy::RepairOptions repair_options(const Config& config, base::FileSystem& fil
   return options;
 }
 
+// The doctor judges by these what the member would do after the loss of its disk.
+void export_start_flags(const Config& config, const Intent& intent, base::Metrics& metrics) {
+  const bool may_found = intent.may_bootstrap || intent.source_of_data != "--join";
+  metrics.gauge("etcdpp_may_bootstrap", "1 if this member's flags let it bootstrap a new cluster.")
+      .set(intent.is_new && !intent.restores && may_found ? 1 : 0);
+  const auto add = [&](const char* flag, const std::string& url) {
+    metrics
+        .gauge("etcdpp_start_url", "1 for each URL of --join and --initial-cluster.",
+               {{"flag", flag}, {"url", url}})
+        .set(1);
+  };
+  for (const Url& url : config.repair.join) add("join", url.to_string());
+  if (intent.discovers) return;
+  for (const cluster::InitialMember& member : intent.node.start.initial_cluster) {
+    for (const std::string& url : member.peer_urls) add("initial-cluster", url);
+  }
+}
+
 }  // namespace
 
 Result<Intent> intent_of(const Config& config, base::FileSystem& files, base::Metrics& metrics,
@@ -93,6 +111,7 @@ Result<Intent> intent_of(const Config& config, base::FileSystem& files, base::Me
   if (auto members = cluster::parse_initial_cluster(config.cluster.initial_cluster))
     intent.node.start.initial_cluster = std::move(*members);
   intent.may_bootstrap = may_bootstrap(config, intent);
+  export_start_flags(config, intent, metrics);
   return intent;
 }
 

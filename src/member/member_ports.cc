@@ -32,7 +32,7 @@ std::string_view name_of(rpc::Serves serves) {
 Status Member::listen_for_clients() {
   rpc::HttpHandler pages = api_->http_handler();
   if (config_.extensions.console != "off")
-    pages = console_.emplace(config_, *api_).before(std::move(pages));
+    pages = console_.emplace(config_, *api_, io_loops_).before(std::move(pages));
   auto once_ready = [this, pages = std::move(pages)](rpc::HttpRequest request,
                                                      rpc::HttpResponder responder) {
     if (is_serving_) return pages(std::move(request), std::move(responder));

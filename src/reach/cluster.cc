@@ -93,6 +93,12 @@ Answer<client::Client*> Cluster::any_client() {
   return best->client;
 }
 
+void Cluster::note_silence(const client::Client& client, const std::string& error) {
+  for (MemberSample& sample : samples_) {
+    if (sample.client == &client) sample = {.id = sample.id, .name = sample.name, .error = error};
+  }
+}
+
 Answer<client::Client*> Cluster::client_at(const std::string& endpoint) {
   std::unique_ptr<client::Client>& known = clients_[endpoint];
   if (!known) {

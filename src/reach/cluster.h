@@ -54,6 +54,8 @@ class Cluster {
   const std::vector<MemberSample>& sample(base::Duration timeout);
   // The last samples, sorted by name. Members that have never started are left out.
   const std::vector<MemberSample>& samples() const { return samples_; }
+  // Until the next sample(), the member that `client` reaches counts as not answering.
+  void note_silence(const client::Client& client, const std::string& error);
 
   // Reads one of etcd++'s own pages from all sampled members at once.
   std::vector<MemberPage> read_pages(const std::string& target, base::Duration timeout);

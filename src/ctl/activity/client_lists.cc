@@ -9,8 +9,8 @@
 #include "base/go_text.h"
 #include "base/json_reader.h"
 #include "cli/output.h"
+#include "cli/quoting.h"
 #include "cli/terminal.h"
-#include "ctl/quoting.h"
 
 namespace etcd::ctl {
 
@@ -132,7 +132,7 @@ Result<std::vector<ClientRow>> read_rows(ClientList list, const MemberPage& page
                               : list == ClientList::kWatches ? read_watch_row(object)
                                                              : read_key_row(list, object));
     row.cells.insert(row.cells.begin(), page.name);
-    for (std::string& cell : row.cells) cell = on_one_line(cell);
+    for (std::string& cell : row.cells) cell = cli::on_one_line(cell);
     rows.push_back(std::move(row));
   }
   return rows;
@@ -170,7 +170,7 @@ std::string client_table(ClientList list, const std::vector<ClientRow>& rows) {
 std::string missing_members(const std::vector<MemberPage>& pages) {
   std::string lines;
   for (const MemberPage& page : pages) {
-    if (!page.error.empty()) lines += on_one_line(page.name + ": " + page.error) + '\n';
+    if (!page.error.empty()) lines += cli::on_one_line(page.name + ": " + page.error) + '\n';
   }
   return lines;
 }

@@ -5,9 +5,9 @@
 
 #include "base/log.h"
 #include "base/url.h"
+#include "cli/quoting.h"
 #include "ctl/activity/request_lines.h"
 #include "ctl/commands.h"
-#include "ctl/quoting.h"
 #include "reach/cluster.h"
 #include "reach/pages.h"
 #include "text/format.h"
@@ -62,8 +62,8 @@ std::string requests_target(const RequestsOptions& options, const cli::Arguments
   std::string target = text::format("/debug/requests?list={}&limit={}&search_ms={}", list,
                                     options.limit, search_time.count());
   if (arguments.count() > 0)
-    target += (options.prefix ? "&prefix=" : "&key=") + query_escaped(arguments[0]);
-  if (!options.client.empty()) target += "&client=" + query_escaped(options.client);
+    target += (options.prefix ? "&prefix=" : "&key=") + cli::query_escaped(arguments[0]);
+  if (!options.client.empty()) target += "&client=" + cli::query_escaped(options.client);
   return target;
 }
 
@@ -71,11 +71,11 @@ std::string shown_request(const Session& session, const std::string& member, std
                           const RequestLine& line) {
   if (session.format() == cli::Format::kJson)
     return "{\"member\":" + base::json_string(member) + "," + std::string(json.substr(1));
-  return line.time + "  " + quoted_if_odd(member) + "  " + line.text;
+  return line.time + "  " + cli::quoted_if_odd(member) + "  " + line.text;
 }
 
 void note_member(const std::string& member, const std::string& text) {
-  cli::note(quoted_if_odd(member) + ": " + on_one_line(text));
+  cli::note(cli::quoted_if_odd(member) + ": " + cli::on_one_line(text));
 }
 
 // The lists of all members, merged by time.
@@ -99,7 +99,7 @@ struct MergedRequests {
       if (!line.time.empty())
         lines_with_times.emplace_back(line.time, shown_request(session, page.name, json, line));
     }
-    members.push_back(quoted_if_odd(page.name));
+    members.push_back(cli::quoted_if_odd(page.name));
     return {};
   }
 };

@@ -6,7 +6,7 @@
 #include "base/go_text.h"
 #include "base/json_reader.h"
 #include "base/url.h"
-#include "ctl/quoting.h"
+#include "cli/quoting.h"
 
 namespace etcd::ctl {
 
@@ -111,14 +111,14 @@ std::string times_in(const base::JsonReader& record) {
 Result<RequestLine> parse_request_line(std::string_view json) {
   if (!json.starts_with("{\"")) return fail(Errc::kInvalid, "json: not an object");
   TRY_ASSIGN(const auto record, base::JsonReader::parse(json));
-  RequestLine line{.time = on_one_line(text_in(record, "time")),
-                   .complete_since = on_one_line(text_in(record, "complete_since")),
+  RequestLine line{.time = cli::on_one_line(text_in(record, "time")),
+                   .complete_since = cli::on_one_line(text_in(record, "complete_since")),
                    .omitted = number_in(record, "omitted"),
-                   .limited_by = on_one_line(text_in(record, "limited_by")),
+                   .limited_by = cli::on_one_line(text_in(record, "limited_by")),
                    .dropped = number_in(record, "dropped")};
   if (line.time.empty()) return line;
   TRY_ASSIGN(const std::string request, request_in(record));
-  line.text = on_one_line(
+  line.text = cli::on_one_line(
       base::join({author_in(record), request, outcome_in(record), times_in(record)}, "  "));
   return line;
 }

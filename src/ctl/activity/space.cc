@@ -1,6 +1,6 @@
 #include "base/escaped_text.h"
+#include "cli/quoting.h"
 #include "ctl/commands.h"
-#include "ctl/quoting.h"
 #include "reach/pages.h"
 
 namespace etcd::ctl {
@@ -28,8 +28,9 @@ cli::Outcome show_space(Session& session, const cli::Arguments& arguments) {
   const std::string format = session.format() == cli::Format::kJson ? "json" : "text";
   if (session.endpoints().empty()) return cli::bad_arguments("--endpoints is empty");
   const std::string& endpoint = session.endpoints().front();
-  const auto page = reach::body_of(reach::get_page(
-      session, endpoint, {"/debug/space?format=" + format + "&prefix=" + query_escaped(prefix)}));
+  const auto page = reach::body_of(
+      reach::get_page(session, endpoint,
+                      {"/debug/space?format=" + format + "&prefix=" + cli::query_escaped(prefix)}));
   if (!page) return cli::failed(cli::kExitError, endpoint + ": " + page.error().detail);
   cli::print(format == "json" ? base::escaped_json(*page) : *page);
   return {};

@@ -7,10 +7,9 @@
 #include "base/go_text.h"
 #include "base/log.h"
 #include "base/url.h"
-#include "client/core.h"
 #include "cluster/member.h"
 #include "ctl/doctor/collector.h"
-#include "ctl/doctor/report.h"
+#include "doctor/report.h"
 #include "reach/pages.h"
 #include "tls/common_name.h"
 
@@ -38,6 +37,18 @@ struct ConsolePageRead {
   reach::Page page;
   std::optional<reach::PageCall> call;
 };
+
+struct ConsoleWatch : console::Host::Stream {
+  void send(std::string message) override { exchange->send(message); }
+
+  std::shared_ptr<client::Exchange> exchange;
+};
+
+// A member answers these at once, unless it is paused or cannot be reached.
+bool is_poll(std::string_view method) {
+  return method == client::StatusRequest::kMethod.path ||
+         method == client::MemberListRequest::kMethod.path;
+}
 
 }  // namespace
 
@@ -85,28 +96,56 @@ Answer<client::Client*> ClusterHost::client_of(const std::string& member) const 
   return cli::failed(cli::kExitError, "the member has not been found yet");
 }
 
-console::Host::Work ClusterHost::call(std::string_view method, const rpc::HttpRequest& request,
-                                      const rpc::LocalClient& local, OnResponse done) {
+std::shared_ptr<client::Exchange> ClusterHost::start(std::string_view method,
+                                                     const rpc::HttpRequest& request,
+                                                     StreamEvents events) {
   refresh_members_soon();
   // The first find_members() has logged in at the user's endpoints, so this does not block.
   const std::string member = member_in(request);
   const auto target = member.empty() ? cluster_.any_client() : client_of(member);
   if (!target) {
-    done({rpc::GrpcCode::kUnavailable, target.error().text}, {});
+    events.on_end({rpc::GrpcCode::kUnavailable, target.error().text});
     return nullptr;
   }
-  const auto response = std::make_shared<base::Rope>();
-  client::Exchange::Events events;
-  events.on_message = [response](base::SharedBytes bytes) { response->append(std::move(bytes)); };
-  events.on_end = [response, done = std::move(done)](std::optional<client::Error> error) mutable {
-    if (!error) return done({}, std::move(*response));
-    done({static_cast<rpc::GrpcCode>(error->code), error->text()}, {});
+  client::Exchange::Events own;
+  own.on_message = [take = std::move(events.on_message)](const base::SharedBytes& bytes) mutable {
+    take(bytes.view());
   };
-  const std::int64_t timeout_ns = session_.options().command_timeout.count();
-  return (*target)->core().start({.method = {.path = method, .is_repeatable = true},
-                                  .message = std::string(request.body.view()),
-                                  .until_ns = timeout_ns > 0 ? local.now_ns() + timeout_ns : 0},
-                                 std::move(events));
+  own.on_end = [this, method, at = *target,
+                done = std::move(events.on_end)](std::optional<client::Error> error) mutable {
+    if (!error) return done({});
+    if (is_poll(method) && error->code == client::Code::kDeadlineExceeded)
+      cluster_.note_silence(*at, error->text());
+    done({static_cast<rpc::GrpcCode>(error->code), error->text()});
+  };
+  using Kind = client::Exchange::Kind;
+  const base::Duration timeout =
+      is_poll(method) ? kSampleTimeout : session_.options().command_timeout;
+  return (*target)->core().start(
+      {.method = {.path = method, .is_repeatable = true},
+       .message = std::string(request.body.view()),
+       .kind = method == console::kWatchMethod ? Kind::kTwoStreams : Kind::kUnary,
+       .until_ns = timeout.count() > 0 ? loop().now_ns() + timeout.count() : 0},
+      std::move(own));
+}
+
+console::Host::Work ClusterHost::call(std::string_view method, const rpc::HttpRequest& request,
+                                      const rpc::LocalClient& /*local*/, OnResponse done) {
+  const auto response = std::make_shared<std::string>();
+  auto on_end = [response, done = std::move(done)](const rpc::GrpcStatus& status) mutable {
+    done(status, base::Rope(std::move(*response)));
+  };
+  return start(method, request,
+               {.on_message = [response](std::string_view message) { *response = message; },
+                .on_end = std::move(on_end)});
+}
+
+std::unique_ptr<console::Host::Stream> ClusterHost::watch(const rpc::HttpRequest& request,
+                                                          const rpc::LocalClient& /*local*/,
+                                                          StreamEvents events) {
+  auto stream = std::make_unique<ConsoleWatch>();
+  stream->exchange = start(console::kWatchMethod, request, std::move(events));
+  return stream;
 }
 
 console::Host::Work ClusterHost::read_page(const console::Page& page,
@@ -121,24 +160,30 @@ console::Host::Work ClusterHost::read_page(const console::Page& page,
     if (!end) return done(rpc::plain_error(kBadGateway, end.error().detail));
     done({.status = got.status, .body = base::Rope(std::move(got.body))});
   };
-  read->call.emplace(**target,
-                     reach::PageRequest{page.target(), session_.options().command_timeout},
+  const base::Duration timeout =
+      page.path == "/metrics" ? kSampleTimeout : session_.options().command_timeout;
+  read->call.emplace(**target, reach::PageRequest{page.target(), timeout},
                      rpc::fetch(read->page, reach::kMaxPageBytes, std::move(on_end)));
   return read;
 }
 
-void ClusterHost::examine(OnPage done) {
+console::Host::Work ClusterHost::examine(const rpc::HttpRequest& /*request*/,
+                                         const rpc::LocalClient& /*local*/, OnPage done) {
   if (waiting_for_doctor_.empty()) jobs_.emplace_back([this] { run_doctor(); });
   waiting_for_doctor_.push_back(std::move(done));
+  return nullptr;
 }
 
+// A request that arrives meanwhile waits for the next run, so no report is older than its request.
 void ClusterHost::run_doctor() {
-  doctor::CollectOptions options;
+  std::vector<OnPage> waiting = std::exchange(waiting_for_doctor_, {});
+  doctor::CollectOptions options{.interval = console::kExaminationInterval,
+                                 .timeout = kSampleTimeout};
   for (const reach::MemberSample& sample : cluster_.samples()) {
     if (sample.status) options.spare_endpoints.push_back(sample.endpoint);
   }
   const auto facts = doctor::collect(session_, options);
-  for (OnPage& done : std::exchange(waiting_for_doctor_, {})) {
+  for (OnPage& done : waiting) {
     if (facts) {
       done({.body = base::Rope(doctor::report_json(*facts, doctor::diagnose(*facts)))});
     } else {

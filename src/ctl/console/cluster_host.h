@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "client/core.h"
 #include "console/host.h"
 #include "ctl/session.h"
 #include "reach/cluster.h"
@@ -31,10 +32,17 @@ class ClusterHost final : public console::Host {
   Work call(std::string_view method, const rpc::HttpRequest& request, const rpc::LocalClient& local,
             OnResponse done) override;
   Work read_page(const console::Page& page, const rpc::HttpRequest& request, OnPage done) override;
-  void examine(OnPage done) override;
+  rpc::Loop& loop() const override { return session_.loop().inner(); }
+  std::unique_ptr<Stream> watch(const rpc::HttpRequest& request, const rpc::LocalClient& local,
+                                StreamEvents events) override;
+  Work examine(const rpc::HttpRequest& request, const rpc::LocalClient& local,
+               OnPage done) override;
 
  private:
   Answer<client::Client*> client_of(const std::string& member) const;
+  // Returns null if it has ended the call already.
+  std::shared_ptr<client::Exchange> start(std::string_view method, const rpc::HttpRequest& request,
+                                          StreamEvents events);
   void refresh_members_soon();
   void run_doctor();
 

@@ -8,18 +8,18 @@
 
 #include "base/clock.h"
 #include "cli/environment.h"
-#include "ctl/doctor/readings.h"
 #include "ctl/doctor/source.h"
+#include "doctor/readings.h"
 #include "tls/ca_expiry.h"
 
-namespace etcd::ctl::doctor {
+namespace etcd::doctor {
 
 namespace {
 
 constexpr int kProbes = 20;
 
 // Flags that come from the environment need not be repeated.
-std::vector<std::string> connection_flags(const GlobalOptions& options) {
+std::vector<std::string> connection_flags(const ctl::GlobalOptions& options) {
   std::vector<std::string> flags;
   const auto add = [&](const std::string& name, const std::string& value) {
     if (!value.empty() && std::getenv(cli::variable_name("ETCDCTL", name).c_str()) == nullptr)
@@ -36,10 +36,10 @@ std::vector<std::string> connection_flags(const GlobalOptions& options) {
 
 class Collector {
  public:
-  Collector(Session& session, const CollectOptions& options)
+  Collector(ctl::Session& session, const CollectOptions& options)
       : session_(session), options_(options) {}
 
-  Answer<Facts> run() {
+  ctl::Answer<Facts> run() {
     TRY(read_first(session_.endpoints()));
     if (std::ranges::none_of(sources_, cluster_of)) TRY(read_first(options_.spare_endpoints));
     choose_cluster();
@@ -79,7 +79,8 @@ class Collector {
     for (const std::string& endpoint : endpoints) {
       if (source_at(endpoint) != nullptr) continue;
       TRY_ASSIGN(auto client, session_.open_member(endpoint));
-      sources_.emplace_back(session_, endpoint, std::move(client)).start_first_reading();
+      const Duration timeout = options_.timeout.value_or(session_.options().command_timeout);
+      sources_.emplace_back(session_, endpoint, std::move(client), timeout).start_first_reading();
     }
     return wait();
   }
@@ -177,12 +178,8 @@ class Collector {
 
   void add_member(const client::Member& listed) {
     const std::size_t place = facts_.members.size();
-    MemberFacts& member = facts_.members.emplace_back(
-        MemberFacts{.id = listed.ID,
-                    .name = listed.name,
-                    .is_learner = listed.isLearner,
-                    .has_started = !listed.clientURLs.empty() || !facts_.member_list_error.empty(),
-                    .peer_urls = listed.peerURLs});
+    MemberFacts& member = facts_.members.emplace_back(facts_of(listed));
+    member.has_started |= !facts_.member_list_error.empty();
     if (Source* const source = source_of(listed)) {
       member.has_started = true;
       member.is_learner |= source->first().metrics.value("etcd_server_is_learner") == 1.0;
@@ -294,7 +291,7 @@ class Collector {
     }
   }
 
-  Session& session_;
+  ctl::Session& session_;
   const CollectOptions options_;
   Facts facts_;
   std::vector<client::Member> members_;
@@ -304,8 +301,8 @@ class Collector {
 
 }  // namespace
 
-Answer<Facts> collect(Session& session, const CollectOptions& options) {
+ctl::Answer<Facts> collect(ctl::Session& session, const CollectOptions& options) {
   return Collector(session, options).run();
 }
 
-}  // namespace etcd::ctl::doctor
+}  // namespace etcd::doctor

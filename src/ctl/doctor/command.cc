@@ -4,8 +4,8 @@
 #include "base/escaped_text.h"
 #include "ctl/commands.h"
 #include "ctl/doctor/collector.h"
-#include "ctl/doctor/diagnosis.h"
-#include "ctl/doctor/report.h"
+#include "doctor/diagnosis.h"
+#include "doctor/report.h"
 
 namespace etcd::ctl {
 
@@ -14,11 +14,12 @@ namespace {
 constexpr std::string_view kDoctorHelp =
     R"(Examines all members, and says what is wrong and what to do.
 It changes no data and needs no quorum. The exit status is 1 if there is a problem, and 0 for
-warnings.
+warnings and advice.
 
 Lines:
   PROBLEM  something has failed, or the next failure will stop the cluster; causes come first
   WARNING  something needs attention soon
+  ADVICE   the cluster works, but a precaution is missing
   OK       how many checks passed, and what was not checked
   SKIPPED  why a check could not look at every member
 

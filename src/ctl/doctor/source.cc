@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "base/go_text.h"
 
-namespace etcd::ctl::doctor {
+namespace etcd::doctor {
 
 namespace {
 
@@ -47,23 +47,15 @@ struct Source::Download {
   std::unique_ptr<reach::PageCall> call = {};
 };
 
-std::optional<MemberState> Reading::state() const {
-  std::optional<MemberState> from_metrics = state_of(metrics);
-  if (!status) return from_metrics;
-  MemberState state = state_of(*status);
-  // Older versions have the quota and the name of the product only in their metrics.
-  if (state.quota_bytes == 0 && from_metrics) state.quota_bytes = from_metrics->quota_bytes;
-  if (from_metrics && from_metrics->is_etcdpp) state.is_etcdpp = true;
-  return state;
-}
-
 void Source::start_first_reading() {
   start_reading(first_);
   ++awaited_;
-  client_->start(client::MemberListRequest{}, [this](auto response) {
-    --awaited_;
-    member_list_ = std::move(response);
-  });
+  client_->start(client::MemberListRequest{},
+                 [this](auto response) {
+                   --awaited_;
+                   member_list_ = std::move(response);
+                 },
+                 {.timeout = timeout_});
   download("/debug/vars", [this](const Result<std::string>& body) {
     if (body) flags_ = flags_in(*body);
   });
@@ -81,7 +73,8 @@ void Source::start_reading(Reading& reading) {
                    if (is_refused_) return;
                    reading.status_error = response ? "" : cause_of(response.error());
                    if (response) reading.status = std::move(*response);
-                 });
+                 },
+                 {.timeout = timeout_});
   download("/metrics", [this, &reading](const Result<std::string>& body) {
     if (body) {
       reading.metrics = MetricsPage::parse(*body);
@@ -120,9 +113,8 @@ void Source::download(const std::string& target, OnBody done) {
     if (const auto& shown = download.call->server_certificate(); shown && shown->expires_s > 0)
       certificate_ = {"client", shown->expires_s};
   };
-  const Duration timeout = session_.options().command_timeout;
   download.call = std::make_unique<reach::PageCall>(
-      *client_, reach::PageRequest{.target = target, .timeout = timeout, .is_public = true},
+      *client_, reach::PageRequest{.target = target, .timeout = timeout_, .is_public = true},
       std::move(events));
   ++awaited_;
 }
@@ -169,21 +161,16 @@ std::uint64_t Source::member_id() const {
 }
 
 void Source::describe(MemberFacts& member) const {
-  const Reading& newest = first_.is_empty() ? first_ : last_;
+  doctor::describe({.first = first_, .last = last_}, member);
   member.endpoint = endpoint_;
-  member.error = newest.status_error;
-  member.metrics_error = newest.metrics_error;
-  member.earlier_state = first_.state();
-  member.state = last_.state();
   member.clock = clock_;
   member.hash = hash_;
   if (reads_ > 0) member.read_delay = {reads_, fastest_read_ - fastest_status_};
-  if (first_.metrics.empty() || last_.metrics.empty()) return;
-  member.metrics = metrics_of({.before = first_.metrics, .after = last_.metrics});
+  if (!member.metrics) return;
   member.metrics->skips_fsync |= flags_.skips_fsync || applies_without_syncs(member);
   if (flags_.has_retention) member.metrics->compacts_by_itself = true;
   if (certificate_ && member.metrics->certificates.empty())
     member.metrics->certificates = {*certificate_};
 }
 
-}  // namespace etcd::ctl::doctor
+}  // namespace etcd::doctor

@@ -10,29 +10,23 @@
 #include <string>
 #include <vector>
 
-#include "ctl/doctor/facts.h"
-#include "ctl/doctor/metrics_page.h"
-#include "ctl/doctor/readings.h"
 #include "ctl/session.h"
+#include "doctor/facts.h"
+#include "doctor/metrics_page.h"
+#include "doctor/readings.h"
 #include "reach/pages.h"
 
-namespace etcd::ctl::doctor {
-
-// What an endpoint says at one time.
-struct Reading {
-  std::optional<client::StatusResponse> status = {};
-  std::string status_error = {};
-  MetricsPage metrics = {};
-  std::string metrics_error = {};
-
-  bool is_empty() const { return !status && metrics.empty(); }
-  std::optional<MemberState> state() const;
-};
+namespace etcd::doctor {
 
 class Source {
  public:
-  Source(Session& session, std::string endpoint, std::unique_ptr<client::Client> client)
-      : session_(session), endpoint_(std::move(endpoint)), client_(std::move(client)) {}
+  // `timeout` limits each request of a reading.
+  Source(ctl::Session& session, std::string endpoint, std::unique_ptr<client::Client> client,
+         Duration timeout)
+      : session_(session),
+        endpoint_(std::move(endpoint)),
+        timeout_(timeout),
+        client_(std::move(client)) {}
   Source(const Source&) = delete;
   Source& operator=(const Source&) = delete;
 
@@ -63,8 +57,9 @@ class Source {
   void start_reading(Reading& reading);
   void download(const std::string& target, OnBody done);
 
-  Session& session_;
+  ctl::Session& session_;
   const std::string endpoint_;
+  const Duration timeout_;
   int awaited_ = 0;
   // The client would keep trying to connect until its timeout, so the owner does not wait for it.
   bool is_refused_ = false;
@@ -85,4 +80,4 @@ class Source {
   std::vector<std::shared_ptr<Download>> downloads_;
 };
 
-}  // namespace etcd::ctl::doctor
+}  // namespace etcd::doctor

@@ -43,6 +43,7 @@ class Doctor:
         self.cluster, self.server = cluster, server
         self.sh = Shell(cluster.new_host(server))
         self.report: Json = {}
+        self.advice: dict[str, str] = {}  # By check. It is not among the report's findings.
 
     def hosts(self, count: int) -> list[Host]:
         while len(self.cluster.hosts) < count:
@@ -67,6 +68,9 @@ class Doctor:
         assert outcome.stdout, outcome
         self.report = json.loads(outcome.stdout)
         print(json.dumps(self.report["findings"]))  # pytest shows it after a failure.
+        found = self.report["findings"]
+        self.advice = {one["check"]: one["text"] for one in found if one["severity"] == "advice"}
+        self.report["findings"] = [one for one in found if one["severity"] != "advice"]
         return outcome.status
 
     @property
@@ -523,6 +527,50 @@ def test_asks_no_member_without_tls(doctor: Doctor) -> None:
     assert f"error={reason}" in doctor.sh.attempt("etcdctl top --count 1").stdout
     m1.variables["ETCDCTL_ENDPOINTS"] += f",{m2.client_url}"
     assert f"error={reason}" not in doctor.sh.attempt("etcdctl top --count 1").stdout
+
+
+def test_advises_a_backup(doctor: Doctor) -> None:
+    doctor.start(1)
+    assert doctor.examine() == 0
+    assert "no backup" in doctor.advice["archive"] and "archive" not in doctor.report["passed"]
+    doctor.sh("etcdctl snapshot save s.db")
+    doctor.examine()
+    assert "archive" not in doctor.advice and "archive" not in doctor.report["passed"]
+
+
+def test_finds_a_join_that_names_no_member(doctor: Doctor) -> None:
+    m1, m2, _, retired = doctor.hosts(4)
+    doctor.start(3)
+    if doctor.is_go():
+        pytest.skip("Go's etcd has no ETCD_JOIN")
+    doctor.examine()
+    assert "at the start of m1, m2 and m3" in doctor.advice["cluster-state"]
+    m2.stop()
+    m2.configure(JOIN=retired.peer_url, INITIAL_CLUSTER_STATE="existing")
+    members.start(m2)
+    doctor.soon_finds("warning", "join", f"^ETCD_JOIN of m2 names no .* Set it to {m1.peer_url},")
+    assert "at the start of m1 and m3" in doctor.advice["cluster-state"]
+
+
+def test_finds_a_founder_that_would_start_afresh(cluster: Cluster, doctor: Doctor) -> None:
+    m1, m2 = doctor.hosts(2)
+    doctor.start(1)
+    if doctor.is_go():
+        pytest.skip("Go's etcd does not report its flags")
+    m2.configure(JOIN=m1.peer_url, INITIAL_CLUSTER=None)
+    members.start(m2)
+
+    def warnings() -> list[str]:
+        doctor.examine()
+        return [one["text"] for one in doctor.report["findings"] if one["check"] == "cluster-state"]
+
+    (warning,) = warnings()
+    assert "'new' at the start of m1. " in warning and "cluster-state" not in doctor.advice
+    m1.stop()
+    m1.configure(INITIAL_CLUSTER_STATE="existing")
+    members.start(m1)
+    cluster.client.write(m1)
+    assert warnings() == [] and "cluster-state" in doctor.report["passed"]
 
 
 def test_finds_no_fsync(doctor: Doctor) -> None:

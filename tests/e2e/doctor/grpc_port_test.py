@@ -37,7 +37,7 @@ def skipped_checks(sh: Shell, flags: str = "") -> dict[str, str]:
 def test_reads_all_pages(cluster: Cluster, ours: Path, scheme: str) -> None:
     sh = start(cluster, ours)
     both = ",".join(f"{scheme}://{address(1)}:{port}" for port in (HTTP_PORT, 2379))
-    assert skipped_checks(sh, f"--endpoints {both} --command-timeout 2s").keys() == {"hashes"}
+    assert skipped_checks(sh, f"--endpoints {both} --command-timeout 2s") == {}
     run_all_tools(sh)
 
 
@@ -49,7 +49,7 @@ def test_reads_all_pages_without_the_gateway(cluster: Cluster, ours: Path, schem
 
 
 def run_all_tools(sh: Shell) -> None:
-    assert skipped_checks(sh).keys() == {"hashes"}
+    assert skipped_checks(sh) == {}
     with sh.background("etcdctl console --port 9000") as job:
         job.wait_for("/console/#")
         (secret,) = re.findall(r"/console/#secret=(\S+)", job.output())
@@ -78,7 +78,7 @@ def test_asks_for_the_permissions_of_the_page(
         sh.refuses(f"etcdctl {command} --user bob:secret", "this needs the role root")
         sh(f"etcdctl {command} --user root:secret")
     sh.refuses("etcdctl requests --follow --user bob:secret", "this needs the role root")
-    assert skipped_checks(sh, "--user root:secret").keys() == {"hashes"}
+    assert skipped_checks(sh, "--user root:secret") == {}
 
 
 def test_gives_the_metrics_only_to_root(cluster: Cluster, ours: Path) -> None:

@@ -358,6 +358,11 @@ tests:
     input_series:
       - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="etcd", instance="a"}', values: 79x14 85x15}
       - {series: 'etcd_server_quota_backend_bytes{job="etcd", instance="a"}', values: 100x30}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{job="etcd", instance="a"}', values: 95x30}
+      - {series: 'etcdpp_build_info{job="etcd", instance="a", version="1"}', values: 1x30}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="etcd", instance="go"}', values: 10x30}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{job="etcd", instance="go"}', values: 79x14 90x15}
+      - {series: 'etcd_server_quota_backend_bytes{job="etcd", instance="go"}', values: 100x30}
     alert_rule_test:
       - {alertname: EtcdDatabaseNearlyFull, eval_time: 14m, exp_alerts: []}
       - alertname: EtcdDatabaseNearlyFull
@@ -366,6 +371,10 @@ tests:
           - exp_labels: {severity: warning, job: etcd, instance: a}
             exp_annotations:
               summary: "The database of a uses 85% of its quota."
+              action: "See docs/emergencies/troubleshooting.md#database-full."
+          - exp_labels: {severity: warning, job: etcd, instance: go}
+            exp_annotations:
+              summary: "The database of go uses 90% of its quota."
               action: "See docs/emergencies/troubleshooting.md#database-full."
   - name: Fires with the alarm CORRUPT, before any call has failed
     interval: 1m

@@ -11,6 +11,7 @@ import math
 import os
 import re
 import shutil
+import signal
 import subprocess
 import urllib.parse
 from collections.abc import Iterator
@@ -156,6 +157,56 @@ def test_monitors_two_clusters_of_one_job(cluster: Cluster, ours: Path) -> None:
     scrape(cluster, prod=prod[:2])
     test[0].crash()
     expect_alerts(EtcdMemberMissing="prod", EtcdClusterMissing="test")
+
+
+@pytest.mark.usefixtures("prometheus")
+@pytest.mark.parametrize("fault", ["paused", "killed", "cut off"])
+def test_agrees_with_the_doctor_and_both_consoles(cluster: Cluster, ours: Path, fault: str) -> None:
+    """The victim leads, and is the first endpoint."""
+    victim, *others = hosts = [cluster.new_host(ours) for _ in range(3)]
+    cluster.bootstrap_on(hosts, CONSOLE="on")
+    cluster.make_leader(victim)
+    scrape(cluster, prod=hosts)
+    sh = Shell(others[0])
+    sh.host.variables["ETCDCTL_ENDPOINTS"] = ",".join(host.client_url for host in hosts)
+    sh.host.variables["ETCDCTL_INSECURE_SKIP_TLS_VERIFY"] = "true"
+
+    def problems(line: str) -> list[str]:
+        outcome = sh.attempt(line)
+        if not outcome.stdout.startswith("{"):
+            raise NoAnswer(str(outcome))
+        findings = json.loads(outcome.stdout)["findings"]
+        return [one["text"] for one in findings if one["severity"] == "problem"]
+
+    def blames(line: str, names: set[str]) -> bool:
+        return {text.split()[0] for text in problems(line)} == names
+
+    def alerted() -> set[str]:
+        alerts = query(f'ALERTS{{alertname!~"{IGNORED}|EtcdMembersDisconnected"}}')
+        names = {instance(host): host.name for host in hosts}
+        return {names.get(one.get("instance", ""), one["alertname"]) for one in alerts}
+
+    with sh.background("etcdctl console --port 9000") as job:
+        job.wait_for("/console/#")
+        (secret,) = re.findall(r"/console/#secret=(\S+)", job.output())
+        read = f"curl -sk -H 'X-Etcd-Console: {secret}' {{}}/console/api/doctor".format
+        judges = ["etcdctl doctor -w json", read("http://127.0.0.1:9000")]
+        judges += [read(host.client_url) for host in others]
+
+        def expect(names: set[str], lines: list[str]) -> None:
+            for line in lines:
+                eventually(f"{line} blames {names}", partial(blames, line, names))
+            eventually(f"the alerts blame {names}", lambda: alerted() == names, TIMEOUT_S)
+
+        wait_for_data("sum(etcd_server_has_leader) == 3")
+        expect(set(), judges)
+        if fault == "cut off":
+            for other in others:
+                cluster.network.block_between(victim.number, other.number)
+            judges.append(read(victim.client_url))
+        else:
+            victim.service.send(signal.SIGSTOP if fault == "paused" else signal.SIGKILL)
+        expect({victim.name}, judges)
 
 
 def send_requests(sh: Shell) -> None:

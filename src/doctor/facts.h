@@ -11,18 +11,19 @@
 #include <string>
 #include <vector>
 
-namespace etcd::ctl::doctor {
+#include "doctor/limits.h"
+
+namespace etcd::doctor {
 
 using Duration = std::chrono::nanoseconds;
 
 // These limits are bounds of buckets in etcd's histograms.
 inline constexpr Duration kSlowSync = std::chrono::milliseconds(64);
-inline constexpr Duration kVerySlowSync = std::chrono::milliseconds(128);
 inline constexpr Duration kSlowRoundTrip = std::chrono::microseconds(51'200);
 
 struct Timings {
   std::int64_t count = 0;
-  std::int64_t slow = 0;  // So many took longer than one of the limits above.
+  std::int64_t slow = 0;  // So many took longer than their limit.
   Duration mean = {};
 };
 
@@ -96,6 +97,13 @@ struct ReplicaLag {
   std::optional<Duration> time = {};  // It is unknown after a start, until a leader confirms it.
 };
 
+// The flags that decide what the member would do with an empty disk.
+struct StartFlags {
+  bool may_bootstrap = false;
+  std::vector<std::string> join = {};
+  std::vector<std::string> initial_cluster = {};  // The peer URLs; none with discovery.
+};
+
 struct MemberMetrics {
   std::int64_t started_s = 0;  // It counts from 1970.
   std::string condition = {};  // It is empty for a sound member.
@@ -115,7 +123,8 @@ struct MemberMetrics {
   bool skips_fsync = false;
   std::vector<CertificateExpiry> certificates = {};
   std::optional<ArchiveState> archive = {};
-  bool gets_snapshot = false;  // It receives or installs a snapshot of the leader.
+  bool gets_snapshot = false;       // It receives or installs a snapshot of the leader.
+  std::int64_t snapshots_sent = 0;  // To clients, since its start.
 
   // Go's etcd reports none of the following.
   std::optional<Duration> wal_write_waiting = {};  // It is from the end of the interval.
@@ -133,6 +142,8 @@ struct MemberMetrics {
   std::optional<ReplicaLag> replica = {};
   std::optional<Duration> remove_absent_after = {};
   std::optional<std::int64_t> max_learners = {};
+  bool is_stalled = false;  // It stays behind its leader without applying entries.
+  std::optional<StartFlags> start_flags = {};
 };
 
 // A member's clock is ahead of the doctor's by an amount between these bounds.
@@ -217,6 +228,8 @@ struct Facts {
   std::int64_t time_s = 0;  // It counts from 1970.
   Duration interval = {};
   std::uint64_t cluster_id = 0;
+  // If it is not 0, that member has examined itself, and has not asked the others.
+  std::uint64_t examiner = 0;
   // If this is not empty, MemberList failed, and the members are known from metrics alone.
   std::string member_list_error = {};
   std::vector<MemberFacts> members = {};
@@ -228,4 +241,4 @@ struct Facts {
   std::vector<std::string> connection_flags = {};
 };
 
-}  // namespace etcd::ctl::doctor
+}  // namespace etcd::doctor

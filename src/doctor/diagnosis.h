@@ -1,18 +1,19 @@
 // Turns facts into findings. Pure.
 //
-// Problems come before warnings, and causes before their effects. A finding hides the checks that
-// would only report its symptoms. A finding rests on a count, never on one outlier.
+// Problems come before warnings and advice, and causes before their effects. A finding hides the
+// checks that would only report its symptoms. A finding rests on a count, never on one outlier.
+// A check passes only if it had something to look at on each member that answers.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <vector>
 
-#include "ctl/doctor/facts.h"
+#include "doctor/facts.h"
 
-namespace etcd::ctl::doctor {
+namespace etcd::doctor {
 
-enum class Severity : std::uint8_t { kProblem, kWarning };
+enum class Severity : std::uint8_t { kProblem, kWarning, kAdvice };
 
 struct Finding {
   Severity severity = Severity::kProblem;
@@ -43,4 +44,4 @@ struct Diagnosis {
 
 Diagnosis diagnose(const Facts& facts);
 
-}  // namespace etcd::ctl::doctor
+}  // namespace etcd::doctor

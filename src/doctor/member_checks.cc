@@ -4,10 +4,10 @@
 
 #include "base/url.h"
 #include "cluster/member.h"
-#include "ctl/doctor/checks.h"
-#include "ctl/quoting.h"
+#include "doctor/checks.h"
+#include "text/format.h"
 
-namespace etcd::ctl::doctor {
+namespace etcd::doctor {
 
 namespace {
 
@@ -60,6 +60,25 @@ Finding unsound(const std::string& who, const std::string& condition,
   return {.text = text + ".",
           .manual = condition == "differs" ? "docs/emergencies/recover.md#choose-a-history"
                                            : "docs/emergencies/recover.md#a-damaged-member"};
+}
+
+// From its own view, a member cannot tell a lost quorum from a network partition.
+Finding examiner_without_leader(const Facts& facts) {
+  std::vector<std::string> unheard;
+  for (const MemberFacts& member : facts.members) {
+    if (is_voter(member) && member.id != facts.examiner && !is_heard(facts, member))
+      unheard.push_back(label_of(member));
+  }
+  const std::string name = label_of(facts, facts.examiner);
+  const std::string cause =
+      unheard.empty()
+          ? ""
+          : text::format(" It receives nothing from {}: they are down, or {} is cut off.",
+                         in_words(unheard), name);
+  return {.text = text::format("{} has no leader, so its writes fail.{} To examine all members, "
+                               "run etcdctl doctor.",
+                               name, cause),
+          .manual = "docs/emergencies/troubleshooting.md#no-leader"};
 }
 
 }  // namespace
@@ -148,6 +167,7 @@ Findings check_conditions(const Facts& facts) {
 
 Findings check_quorum(const Facts& facts) {
   if (std::ranges::any_of(facts.members, sees_leader)) return {};
+  if (facts.examiner != 0) return {examiner_without_leader(facts)};
   const std::int64_t voters = std::ranges::count_if(facts.members, is_voter);
   // Without a list of members, the endpoints that do not answer cannot be assigned to them.
   const std::vector<std::string> silent =
@@ -189,7 +209,14 @@ Findings check_reachable(const Facts& facts) {
   Findings findings;
   for (const MemberFacts& member : facts.members) {
     if (answers(member) || is_unsound(member)) continue;
-    if (is_heard(facts, member)) {
+    if (facts.examiner != 0) {
+      if (!member.has_started || is_heard(facts, member)) continue;
+      findings.push_back(
+          {.text = text::format("{} is down or cut off: {} has received nothing from it for {}.",
+                                label_of(member), label_of(facts, facts.examiner),
+                                rounded(facts.interval)),
+           .manual = kMembersSection});
+    } else if (is_heard(facts, member) && !member.earlier_state) {
       findings.push_back({.severity = Severity::kWarning,
                           .text = label_of(member) +
                                   " talks to the other members, but was not examined: " +
@@ -225,6 +252,13 @@ Findings check_lag(const Facts& facts) {
   Findings findings;
   for (const MemberFacts& member : facts.members) {
     const std::int64_t behind = entries_behind(facts, member);
+    if (behind <= 0 && facts.examiner != 0 && member.metrics && member.metrics->is_stalled) {
+      findings.push_back(
+          {.severity = member.is_learner ? Severity::kWarning : Severity::kProblem,
+           .text =
+               label_of(member) + " is behind its leader, and applies no entries. Check the MTU.",
+           .manual = "docs/emergencies/troubleshooting.md#heartbeats-pass-but-entries-do-not"});
+    }
     if (behind <= 0) continue;
     const bool gets_snapshot = member.metrics && member.metrics->gets_snapshot;
     findings.push_back({.severity = member.is_learner ? Severity::kWarning : Severity::kProblem,
@@ -304,4 +338,4 @@ Findings check_versions(const Facts& facts) {
            .manual = "docs/operate/members.md#upgrade"}};
 }
 
-}  // namespace etcd::ctl::doctor
+}  // namespace etcd::doctor

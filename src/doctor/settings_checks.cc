@@ -5,10 +5,9 @@
 #include "base/go_text.h"
 #include "base/url.h"
 #include "cluster/member.h"
-#include "ctl/doctor/checks.h"
-#include "ctl/quoting.h"
+#include "doctor/checks.h"
 
-namespace etcd::ctl::doctor {
+namespace etcd::doctor {
 
 namespace {
 
@@ -99,4 +98,4 @@ Findings compare_archive_settings(const Facts& facts) {
   return findings;
 }
 
-}  // namespace etcd::ctl::doctor
+}  // namespace etcd::doctor

@@ -2,9 +2,9 @@
 #include <algorithm>
 
 #include "base/time_text.h"
-#include "ctl/doctor/checks.h"
+#include "doctor/checks.h"
 
-namespace etcd::ctl::doctor {
+namespace etcd::doctor {
 
 namespace {
 
@@ -112,4 +112,4 @@ std::vector<std::string> describe_sites(const Facts& facts) {
   return notes;
 }
 
-}  // namespace etcd::ctl::doctor
+}  // namespace etcd::doctor

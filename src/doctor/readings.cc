@@ -1,4 +1,4 @@
-#include "ctl/doctor/readings.h"
+#include "doctor/readings.h"
 
 #include <algorithm>
 #include <cmath>
@@ -10,7 +10,7 @@
 #include "base/url.h"
 #include "base/whole_number.h"
 
-namespace etcd::ctl::doctor {
+namespace etcd::doctor {
 
 namespace {
 
@@ -172,6 +172,23 @@ void read_site_metrics(const MetricsPage& page, MemberMetrics& metrics) {
   if (const auto limit = page.value("etcdpp_max_learners")) metrics.max_learners = to_count(*limit);
 }
 
+std::optional<StartFlags> start_flags_in(const MetricsPage& page) {
+  if (!page.value("etcdpp_may_bootstrap")) return std::nullopt;
+  StartFlags flags{.may_bootstrap = count_in(page, "etcdpp_may_bootstrap") > 0};
+  for (const MetricsPage::Series& series : page.all("etcdpp_start_url"))
+    (series.label("flag") == "join" ? flags.join : flags.initial_cluster)
+        .push_back(series.label("url"));
+  return flags;
+}
+
+std::int64_t snapshots_sent_in(const MetricsPage& page) {
+  for (const MetricsPage::Series& series : page.all("grpc_server_handled_total")) {
+    if (series.label("grpc_method") == "Snapshot" && series.label("grpc_code") == "OK")
+      return to_count(series.value);
+  }
+  return 0;
+}
+
 // The metrics of CAs are missing or infinite without such a CA. They are as old as the metric of
 // the WAL, so that one shows whether the member would report them.
 void read_own_metrics(const MetricsPage& page, MemberMetrics& metrics) {
@@ -186,6 +203,8 @@ void read_own_metrics(const MetricsPage& page, MemberMetrics& metrics) {
   metrics.volumes = volumes_in(page);
   metrics.loses_large_packets = count_in(page, "etcdpp_large_packets_lost") > 0;
   metrics.outage = label_that_is_set(page, "etcdpp_outage", "cause");
+  metrics.is_stalled = count_in(page, "etcdpp_stalled") > 0;
+  metrics.start_flags = start_flags_in(page);
   read_site_metrics(page, metrics);
   metrics.mtu_handover_s = count_in(page, "etcdpp_mtu_handover_time_seconds");
   metrics.certificates = expiries_in(page, "etcdpp_tls_certificate_expiry_time_seconds");
@@ -356,9 +375,39 @@ MemberMetrics metrics_of(const MetricsPair& pages) {
       .archive = archive_in(page),
       .gets_snapshot =
           has_series_above_zero(page, "etcd_network_snapshot_receive_inflights_total") ||
-          has_series_above_zero(page, "etcd_server_snapshot_apply_in_progress_total")};
+          has_series_above_zero(page, "etcd_server_snapshot_apply_in_progress_total"),
+      .snapshots_sent = snapshots_sent_in(page)};
   read_own_metrics(page, metrics);
   return metrics;
+}
+
+std::optional<MemberState> Reading::state() const {
+  std::optional<MemberState> from_metrics = state_of(metrics);
+  if (!status) return from_metrics;
+  MemberState state = state_of(*status);
+  // Older versions have the quota and the name of the product only in their metrics.
+  if (state.quota_bytes == 0 && from_metrics) state.quota_bytes = from_metrics->quota_bytes;
+  if (from_metrics && from_metrics->is_etcdpp) state.is_etcdpp = true;
+  return state;
+}
+
+MemberFacts facts_of(const client::Member& listed) {
+  return {.id = listed.ID,
+          .name = listed.name,
+          .is_learner = listed.isLearner,
+          .has_started = !listed.clientURLs.empty(),
+          .peer_urls = listed.peerURLs};
+}
+
+void describe(const ReadingPair& readings, MemberFacts& member) {
+  const auto& [first, last] = readings;
+  const Reading& newest = first.is_empty() ? first : last;
+  member.error = newest.status_error;
+  member.metrics_error = newest.metrics_error;
+  member.earlier_state = first.state();
+  member.state = last.state();
+  if (!first.metrics.empty() && !last.metrics.empty())
+    member.metrics = metrics_of({.before = first.metrics, .after = last.metrics});
 }
 
 std::optional<ClockOffset> clock_offset_of(const std::string& date, const RequestTimes& times) {
@@ -410,4 +459,4 @@ Result<DebugPages> debug_pages_of(const DebugBodies& bodies) {
   return pages;
 }
 
-}  // namespace etcd::ctl::doctor
+}  // namespace etcd::doctor

@@ -1,21 +1,25 @@
-#include "ctl/doctor/report.h"
+#include "doctor/report.h"
 
 #include <algorithm>
+#include <array>
+#include <utility>
 
+#include "base/go_text.h"
 #include "base/json_writer.h"
 #include "base/url.h"
+#include "cli/quoting.h"
 #include "cluster/member.h"
-#include "ctl/quoting.h"
 
-namespace etcd::ctl::doctor {
+namespace etcd::doctor {
 
 namespace {
 
 constexpr std::size_t kLabelColumns = 9;
 constexpr std::size_t kLineColumns = 100;
+constexpr std::array kLabels = {"PROBLEM", "WARNING", "ADVICE"};  // In the order of Severity.
 
 std::string wrapped(std::string label, std::string_view sentences) {
-  const std::string text = on_one_line(sentences);
+  const std::string text = cli::on_one_line(sentences);
   std::string lines;
   std::string line = std::move(label);
   line.resize(kLabelColumns - 1, ' ');
@@ -31,11 +35,10 @@ std::string wrapped(std::string label, std::string_view sentences) {
 
 // A command stays on one line, so that it can be copied.
 std::string finding_text(const Finding& finding) {
-  std::string text =
-      wrapped(finding.severity == Severity::kProblem ? "PROBLEM" : "WARNING", finding.text);
+  std::string text = wrapped(kLabels.at(std::to_underlying(finding.severity)), finding.text);
   if (!finding.only_if.empty()) text += wrapped("", "If " + finding.only_if + ":");
   for (const std::vector<std::string>& command : finding.commands)
-    text += std::string(kLabelColumns + 2, ' ') + shell_line(command) + "\n";
+    text += std::string(kLabelColumns + 2, ' ') + cli::shell_line(command) + "\n";
   if (!finding.manual.empty()) text += wrapped("", "See " + finding.manual);
   return text;
 }
@@ -126,6 +129,10 @@ class FactsWriter {
         .field("has_found_damage", a.has_found_damage)
         .field("damage_found_s", a.damage_found_s).field("flags", a.flags).end();
   }
+  void write(const StartFlags& f) {
+    begin().field("may_bootstrap", f.may_bootstrap).field("join", f.join)
+        .field("initial_cluster", f.initial_cluster).end();
+  }
   void write(const MemberMetrics& m) {
     begin().field("started_s", m.started_s).field("condition", m.condition)
         .field("syncs", m.syncs).field("syncs_since_start", m.syncs_since_start)
@@ -144,7 +151,8 @@ class FactsWriter {
         .field("mtu_handover_s", m.mtu_handover_s)
         .field("witness", m.witness).field("replica", m.replica)
         .field("remove_absent_after_us", m.remove_absent_after)
-        .field("max_learners", m.max_learners)
+        .field("max_learners", m.max_learners).field("is_stalled", m.is_stalled)
+        .field("snapshots_sent", m.snapshots_sent).field("start_flags", m.start_flags)
         .field("wrong_key_usages", m.wrong_key_usages)
         .field("configured_peer_urls", m.configured_peer_urls)
         .field("issuers", m.issuers).field("trusted_cas", m.trusted_cas).end();
@@ -199,9 +207,10 @@ class FactsWriter {
   }
   void write(const Finding& f) {
     std::vector<std::string> commands;
-    for (const std::vector<std::string>& words : f.commands) commands.push_back(shell_line(words));
+    for (const std::vector<std::string>& words : f.commands)
+      commands.push_back(cli::shell_line(words));
     begin().field("check", f.check)
-        .field("severity", std::string(f.severity == Severity::kProblem ? "problem" : "warning"))
+        .field("severity", base::lower_case(kLabels.at(std::to_underlying(f.severity))))
         .field("text", f.text).field("only_if", f.only_if).field("commands", commands)
         .field("manual", f.manual).end();
   }
@@ -239,4 +248,4 @@ std::string report_json(const Facts& facts, const Diagnosis& diagnosis) {
   return json.end_object().take();
 }
 
-}  // namespace etcd::ctl::doctor
+}  // namespace etcd::doctor

@@ -1,11 +1,10 @@
-// The checks of what makes requests slow. Their limits follow packaging/monitoring/alerts.yaml.
+// The checks of what makes requests slow.
 #include <algorithm>
 
 #include "cluster/member.h"
-#include "ctl/doctor/checks.h"
-#include "ctl/quoting.h"
+#include "doctor/checks.h"
 
-namespace etcd::ctl::doctor {
+namespace etcd::doctor {
 
 namespace {
 
@@ -16,7 +15,6 @@ constexpr const char* kClientsSection = "docs/emergencies/troubleshooting.md#a-c
 constexpr std::int64_t kMinSamples = 3;
 constexpr std::int64_t kMinRareSamples = 20;
 constexpr std::int64_t kMinLateHeartbeats = 5;
-constexpr std::int64_t kMaxLeaderChangesInQuarterHour = 4;
 constexpr std::int64_t kMaxRevisionsBehind = 1'000;
 constexpr Duration kMaxClockDifference = std::chrono::seconds(2);
 
@@ -33,7 +31,9 @@ std::string slow_share(const Timings& timings, const std::string& what, Duration
 // one, or hangs, or else the entries do not reach it.
 bool has_stalled_disk(const Facts& facts, const MemberFacts& member) {
   const MemberMetrics& metrics = *member.metrics;
-  const bool is_measured = metrics.wal_write_waiting.value_or(Duration()) > facts.interval / 2;
+  const Duration waiting = metrics.wal_write_waiting.value_or(Duration());
+  if (waiting > kMaxWalWait) return true;
+  const bool is_measured = waiting > facts.interval / 2;
   const bool has_work =
       facts.probes.committed >= kMinProbes ||
       (facts.probes.sent >= kMinProbes && member.state->is_leader && facts.members.size() == 1);
@@ -132,7 +132,8 @@ Findings check_disks(const Facts& facts) {
     const Timings& all = member.metrics->syncs_since_start;
     if (const std::string evidence = slow_disk_evidence(facts, member); !evidence.empty()) {
       findings.push_back(slow_disk(facts, member, evidence));
-    } else if (all.slow >= kMinRareSamples && 100 * all.slow > all.count) {
+    } else if (all.slow >= kMinRareSamples &&
+               100 * all.slow > kMaxVerySlowSyncsPercent * all.count) {
       findings.push_back({.severity = Severity::kWarning,
                           .text = "The disk of " + label_of(member) + " was slow at times: " +
                                   slow_share(all, "syncs since its start", kVerySlowSync) + ".",
@@ -253,4 +254,4 @@ Findings check_watches(const Facts& facts) {
   return findings;
 }
 
-}  // namespace etcd::ctl::doctor
+}  // namespace etcd::doctor

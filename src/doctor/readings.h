@@ -6,10 +6,10 @@
 
 #include "base/result.h"
 #include "client/messages.h"
-#include "ctl/doctor/facts.h"
-#include "ctl/doctor/metrics_page.h"
+#include "doctor/facts.h"
+#include "doctor/metrics_page.h"
 
-namespace etcd::ctl::doctor {
+namespace etcd::doctor {
 
 MemberState state_of(const client::StatusResponse& status);
 // Returns nothing if the page is not that of a running member.
@@ -26,6 +26,27 @@ struct MetricsPair {
   const MetricsPage& after;
 };
 MemberMetrics metrics_of(const MetricsPair& pages);
+
+// What an endpoint says at one time.
+struct Reading {
+  std::optional<client::StatusResponse> status = {};
+  std::string status_error = {};
+  MetricsPage metrics = {};
+  std::string metrics_error = {};
+
+  bool is_empty() const { return !status && metrics.empty(); }
+  std::optional<MemberState> state() const;
+};
+
+// Returns what the list of members says.
+MemberFacts facts_of(const client::Member& listed);
+
+struct ReadingPair {
+  const Reading& first;
+  const Reading& last;
+};
+// Fills in the member's states, metrics and errors.
+void describe(const ReadingPair& readings, MemberFacts& member);
 
 // The times of a request on the doctor's wall clock.
 struct RequestTimes {
@@ -51,4 +72,4 @@ struct DebugBodies {
 };
 Result<DebugPages> debug_pages_of(const DebugBodies& bodies);
 
-}  // namespace etcd::ctl::doctor
+}  // namespace etcd::doctor

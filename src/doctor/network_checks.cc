@@ -1,10 +1,9 @@
 // The checks of whether the members reach each other, and whether entries pass between them.
 #include <algorithm>
 
-#include "ctl/doctor/checks.h"
-#include "ctl/quoting.h"
+#include "doctor/checks.h"
 
-namespace etcd::ctl::doctor {
+namespace etcd::doctor {
 
 namespace {
 
@@ -170,4 +169,4 @@ Findings check_peers(const Facts& facts) {
   return findings;
 }
 
-}  // namespace etcd::ctl::doctor
+}  // namespace etcd::doctor

@@ -1,15 +1,15 @@
 // The doctor's pure parts. tests/e2e/doctor has the faults that a real cluster can be given.
-#include "ctl/doctor/diagnosis.h"
+#include "doctor/diagnosis.h"
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
 
 #include "base/json_reader.h"
-#include "ctl/doctor/readings.h"
-#include "ctl/doctor/report.h"
+#include "doctor/readings.h"
+#include "doctor/report.h"
 
-namespace etcd::ctl::doctor {
+namespace etcd::doctor {
 namespace {
 
 using namespace std::chrono_literals;
@@ -32,14 +32,18 @@ class DoctorTest : public ::testing::Test {
                               .quota_bytes = 1000};
       facts.members.push_back({.id = 10 + facts.members.size(),
                                .name = name,
+                               .peer_urls = {"http://" + name + ":2380"},
                                .endpoint = "http://" + name,
                                .state = state,
                                .earlier_state = state,
                                .metrics = MemberMetrics{.syncs = {20, 0, 2ms},
+                                                        .max_descriptors = 1024,
+                                                        .snapshots_sent = 1,
                                                         .wal_write_waiting = 0s,
                                                         .compacts_by_itself = false,
                                                         .volumes = {{"data", kGb, 2 * kGb}},
-                                                        .reports_cas = true},
+                                                        .reports_cas = true,
+                                                        .start_flags = StartFlags{}},
                                .clock = ClockOffset{-1s, 0s},
                                .pages = DebugPages{}});
     }
@@ -62,7 +66,10 @@ class DoctorTest : public ::testing::Test {
   }
   static void run_go(MemberFacts& member) {
     member.state->is_etcdpp = false;
-    member.metrics = MemberMetrics{.syncs = member.metrics->syncs, .links = member.metrics->links};
+    member.metrics = MemberMetrics{.syncs = member.metrics->syncs,
+                                   .links = member.metrics->links,
+                                   .max_descriptors = 1024,
+                                   .snapshots_sent = 1};
     member.pages.reset();
   }
   void forget_links() {
@@ -73,6 +80,17 @@ class DoctorTest : public ::testing::Test {
     Checks checks;
     for (const Finding& finding : diagnose(facts_).findings) checks.push_back(finding.check);
     return checks;
+  }
+  bool passes(const std::string& check) const {
+    return std::ranges::contains(diagnose(facts_).passed, check);
+  }
+  // The facts become those that the member collects about itself.
+  void examine_from(const MemberFacts& examiner) {
+    facts_.examiner = examiner.id;
+    facts_.probes = {};
+    for (MemberFacts& member : facts_.members) {
+      if (&member != &examiner) member = {.id = member.id, .name = member.name};
+    }
   }
   std::string text() const { return report_text(diagnose(facts_)); }
   // A part may span the lines of a wrapped sentence.
@@ -97,8 +115,9 @@ TEST_F(DoctorTest, IgnoresOutliers) {
   b_.metrics->leader_changes = 1;
   b_.read_delay = {1, 900ms};
   c_.clock = {1500ms, 4s};
-  EXPECT_EQ(text(),
-            "OK       36 checks passed. Not checked: hashes.\nSKIPPED  hashes (add --deep)\n");
+  EXPECT_TRUE(text().starts_with(
+      "OK       34 checks passed. Not checked: hashes, archive.\nSKIPPED  hashes (add --deep)\n"))
+      << text();
 }
 
 TEST_F(DoctorTest, HidesTheSymptomsOfASlowDisk) {
@@ -146,11 +165,12 @@ TEST_F(DoctorTest, NamesTheFilesThatARepairHasKept) {
 TEST_F(DoctorTest, OnlyWarnsOfAMemberThatTheOthersHear) {
   forget_links();
   c_.state.reset();
+  c_.earlier_state.reset();
   EXPECT_TRUE(diagnose(facts_).has_problem());
   a_.metrics->links = {{.peer = c_.id, .received_bytes = 100}};
   EXPECT_EQ(found(), Checks{"reachable"});
   EXPECT_FALSE(diagnose(facts_).has_problem());
-  EXPECT_TRUE(says("checks passed. Not checked: hashes. Not examined: c.")) << text();
+  EXPECT_TRUE(says("checks passed. Not checked: hashes, archive. Not examined: c.")) << text();
   c_.has_started = false;  // A fenced member cannot publish itself in the other history.
   EXPECT_EQ(found(), Checks{"reachable"});
 }
@@ -243,6 +263,7 @@ TEST_F(DoctorTest, ComparesFreeSpaceWithASegmentAndWithTheQuota) {
 TEST_F(DoctorTest, ReportsACaOnceForAllMembers) {
   const std::int64_t tomorrow = facts_.time_s + 86'400;
   facts_.own_ca_expires_s = tomorrow;
+  c_.metrics->certificates = {{"client", tomorrow + 300 * 86'400}};
   EXPECT_TRUE(says("WARNING  A CA certificate in --cacert expires at")) << text();
   a_.metrics->trusted_cas = {{"client", tomorrow}, {"peer", tomorrow + 30 * 86'400}};
   b_.metrics->trusted_cas = {{"peer-dial", tomorrow}};
@@ -312,9 +333,12 @@ TEST_F(DoctorTest, NamesAMemberThatSendsCallersAwayUnlessItKnowsTheCause) {
 
 TEST_F(DoctorTest, ListsWhatGosEtcdDoesNotReport) {
   run_go(c_);
-  EXPECT_TRUE(says("Not checked: free-space, hashes, clients.")) << text();
+  const std::string others =
+      "free-space, hashes, mtu, serving, clients, archive, kept-files, peer-urls, join, "
+      "cluster-state.";
+  EXPECT_TRUE(says("Not checked: " + others)) << text();
   c_.peer_urls = {"https://c:2380"};
-  EXPECT_TRUE(says("Not checked: ca-certificates, free-space, hashes, clients.")) << text();
+  EXPECT_TRUE(says("Not checked: ca-certificates, key-usage, " + others)) << text();
 }
 
 TEST_F(DoctorTest, ReportsEachBrokenLinkOnce) {
@@ -460,6 +484,93 @@ TEST_F(DoctorTest, WarnsIfReplicasUseUpTheLearnerLimit) {
   EXPECT_EQ(found(), Checks{});
 }
 
+TEST_F(DoctorTest, PassesNoCheckThatHadNothingToLookAt) {
+  for (const char* check : {"archive", "certificates", "ca-certificates", "key-usage"})
+    EXPECT_FALSE(passes(check)) << check;
+  facts_.compares_hashes = true;
+  a_.hash = b_.hash = c_.hash = {50, 10, 1};
+  const Checks checks = {"hashes", "clocks", "disk", "descriptors", "quota", "join", "commits"};
+  for (const std::string& check : checks) EXPECT_TRUE(passes(check)) << check;
+  c_.hash->compact_revision = 20;
+  c_.clock.reset();
+  c_.metrics->syncs = {};
+  c_.metrics->max_descriptors = c_.state->quota_bytes = 0;
+  c_.metrics->start_flags.reset();
+  facts_.probes = {1, 0};
+  for (const std::string& check : checks) EXPECT_FALSE(passes(check)) << check;
+  EXPECT_EQ(found(), Checks{});
+}
+
+TEST_F(DoctorTest, PassesNoComparisonWithOnlyOneMember) {
+  const Checks checks = {"partition", "entries", "peers", "links", "clocks", "versions"};
+  for (const std::string& check : checks) EXPECT_TRUE(passes(check)) << check;
+  b_ = {.id = b_.id, .name = "b"};
+  c_ = {.id = c_.id, .name = "c"};
+  for (const std::string& check : checks) EXPECT_FALSE(passes(check)) << check;
+  facts_.members.resize(1);
+  for (const std::string& check : checks) EXPECT_FALSE(passes(check) || says(check)) << check;
+}
+
+TEST_F(DoctorTest, AdvisesABackupOnlyIfItSeesNoneOnAnyMember) {
+  a_.metrics->snapshots_sent = b_.metrics->snapshots_sent = 0;
+  EXPECT_EQ(found(), Checks{});
+  c_.metrics->snapshots_sent = 0;
+  EXPECT_TRUE(text().starts_with("ADVICE   The cluster seems to have no backup")) << text();
+  EXPECT_FALSE(diagnose(facts_).has_problem() || passes("archive"));
+  c_.metrics.reset();
+  EXPECT_FALSE(says("ADVICE") || passes("archive")) << text();
+}
+
+TEST_F(DoctorTest, WarnsOfAJoinThatNamesNoOtherMember) {
+  StartFlags& flags = *a_.metrics->start_flags;
+  flags.join = {"http://retired:2380", "http://b:2380"};
+  EXPECT_EQ(found(), Checks{});
+  flags.join = {"http://retired:2380"};
+  EXPECT_TRUE(says("WARNING  ETCD_JOIN of a names no other member: http://retired:2380.") &&
+              says("Set it to http://b:2380,http://c:2380"))
+      << text();
+  flags.join = a_.peer_urls;
+  EXPECT_EQ(found(), Checks{"join"});
+  flags.initial_cluster = c_.peer_urls;
+  EXPECT_EQ(found(), Checks{});
+}
+
+TEST_F(DoctorTest, ReportsTheStateNewWhereItCanStartASecondCluster) {
+  StartFlags& flags = *a_.metrics->start_flags;
+  flags = {.may_bootstrap = true, .initial_cluster = a_.peer_urls};
+  EXPECT_TRUE(says("WARNING  ETCD_INITIAL_CLUSTER_STATE was 'new' at the start of a.")) << text();
+  flags.join = b_.peer_urls;
+  EXPECT_TRUE(says("ADVICE   ETCD_INITIAL_CLUSTER_STATE")) << text();
+  flags.initial_cluster = {"http://a:2380", "http://b:2380", "http://c:2380"};
+  EXPECT_EQ(found(), Checks{});
+  flags.join.clear();
+  EXPECT_TRUE(says("ADVICE   ETCD_INITIAL_CLUSTER_STATE")) << text();
+  a_.metrics->archive = {.is_writer = true, .is_shared = true};
+  EXPECT_EQ(found(), Checks{});
+}
+
+TEST_F(DoctorTest, NamesAMemberThatStopsAnsweringDuringTheExamination) {
+  c_.state.reset();
+  c_.metrics.reset();
+  EXPECT_TRUE(text().starts_with("PROBLEM  c does not answer")) << text();
+}
+
+TEST_F(DoctorTest, JudgesFromTheViewOfOneMember) {
+  examine_from(b_);
+  EXPECT_EQ(found(), Checks{});
+  EXPECT_TRUE(says("Not examined: a, c.") && !passes("partition") && !passes("commits")) << text();
+  b_.metrics->is_stalled = true;
+  EXPECT_EQ(found(), Checks{"lag"});
+  b_.metrics->is_stalled = false;
+  link(b_, c_).received_bytes = 0;
+  EXPECT_EQ(found(), Checks{"reachable"});
+  EXPECT_TRUE(says("PROBLEM  c is down or cut off")) << text();
+  link(b_, a_).received_bytes = 0;
+  b_.state->has_leader = false;
+  EXPECT_EQ(found(), Checks{"quorum"});
+  EXPECT_TRUE(says("nothing from a and c") && !says("etcdutl recover")) << text();
+}
+
 TEST_F(DoctorTest, PutsProblemsBeforeWarnings) {
   c_.clock = {3s, 4s};
   c_.state->version = "3.6.1";
@@ -547,4 +658,4 @@ TEST(DoctorReadings, BoundsAClockByItsDateField) {
 }
 
 }  // namespace
-}  // namespace etcd::ctl::doctor
+}  // namespace etcd::doctor

@@ -7,16 +7,16 @@
 #include <string>
 #include <vector>
 
-#include "ctl/doctor/diagnosis.h"
-#include "ctl/doctor/facts.h"
+#include "cli/quoting.h"
+#include "doctor/diagnosis.h"
+#include "doctor/facts.h"
 
-namespace etcd::ctl::doctor {
+namespace etcd::doctor {
 
 // Fewer probes of the log prove nothing.
 inline constexpr std::int64_t kMinProbes = 10;
-// An event is reported for so long, as by the alerts and the console.
-inline constexpr std::int64_t kEventNoticeSeconds = 3600;
 
+using cli::quoted_if_odd;
 using Findings = std::vector<Finding>;
 
 // These checks are in member_checks.cc.
@@ -79,6 +79,12 @@ Findings compare_archive_settings(const Facts& facts);
 // Whether the member has no key for the archive, although a voter has a key.
 bool lacks_archive_key(const Facts& facts, const MemberFacts& member);
 
+// These are in rejoin_checks.cc.
+Findings check_join(const Facts& facts);
+Findings check_cluster_state(const Facts& facts);
+Findings find_missing_backup(const Facts& facts);
+bool has_sent_snapshot(const MemberFacts& member);
+
 // Returns the member's name for a sentence, or its id if it has no name.
 std::string label_of(const MemberFacts& member);
 std::string label_of(const Facts& facts, std::uint64_t id);
@@ -108,4 +114,4 @@ std::vector<std::string> command_for(const Facts& facts, const MemberFacts& memb
 // The same for a command that any voter serves. Some member must have answered.
 std::vector<std::string> command_for(const Facts& facts, const std::vector<std::string>& words);
 
-}  // namespace etcd::ctl::doctor
+}  // namespace etcd::doctor

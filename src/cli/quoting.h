@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-namespace etcd::ctl {
+namespace etcd::cli {
 
 // Returns a name or key as one word of a message. If it is empty, or has a space, a quote or an
 // invisible character, it gets Go's quotes and escapes.
@@ -20,4 +20,4 @@ std::string query_escaped(std::string_view text);
 // Returns one line of printable ASCII that a shell splits into exactly these words.
 std::string shell_line(const std::vector<std::string>& words);
 
-}  // namespace etcd::ctl
+}  // namespace etcd::cli

@@ -1,11 +1,10 @@
-#include "ctl/doctor/checks.h"
+#include "doctor/checks.h"
 
 #include <algorithm>
 
 #include "cluster/member.h"
-#include "ctl/quoting.h"
 
-namespace etcd::ctl::doctor {
+namespace etcd::doctor {
 
 std::string label_of(const MemberFacts& member) {
   return member.name.empty() ? cluster::to_hex(member.id) : quoted_if_odd(member.name);
@@ -108,4 +107,4 @@ std::vector<std::string> command_for(const Facts& facts, const std::vector<std::
   return command_for(facts, *std::ranges::max_element(facts.members, {}, fitness), words);
 }
 
-}  // namespace etcd::ctl::doctor
+}  // namespace etcd::doctor

@@ -1,5 +1,4 @@
-// The checks of the data, its size and its safety. Their limits follow
-// packaging/monitoring/alerts.yaml.
+// The checks of the data, its size and its safety.
 #include <algorithm>
 #include <map>
 #include <set>
@@ -7,24 +6,20 @@
 #include "base/go_text.h"
 #include "base/time_text.h"
 #include "cluster/full_disks.h"
-#include "ctl/doctor/checks.h"
-#include "ctl/quoting.h"
+#include "doctor/checks.h"
 
-namespace etcd::ctl::doctor {
+namespace etcd::doctor {
 
 namespace {
 
 constexpr const char* kFullSection = "docs/emergencies/troubleshooting.md#database-full";
 constexpr const char* kExpirySection = "docs/operate/security.md#certificates-that-expire";
 constexpr const char* kArchiveSection = "docs/operate/backup.md#set-up-an-archive";
-constexpr std::int64_t kWalSegmentBytes = 64'000'000;
 constexpr std::int64_t kMaxRevisionsNeverCompacted = 100'000;
 constexpr std::int64_t kMaxRevisionsSinceCompaction = 10'000'000;
-constexpr std::int64_t kCertificateNoticeSeconds = 7 * 86'400;
-constexpr std::int64_t kMaxArchiveDelaySeconds = 10;
 
-bool exceeds_four_fifths(std::int64_t used, std::int64_t limit) {
-  return limit > 0 && 5 * used > 4 * limit;
+bool is_near_limit(std::int64_t used, std::int64_t limit) {
+  return limit > 0 && 100 * used > kMaxUsedPercent * limit;
 }
 
 std::string bytes_in_words(std::int64_t bytes) {
@@ -72,7 +67,7 @@ bool advise_on_quota(const Facts& facts, const MemberFacts& member, Finding& fin
   const std::int64_t in_use = member.state->db_in_use_bytes;
   const auto history = history_bytes(facts, member);
   finding.manual = kFullSection;
-  if (!exceeds_four_fifths(in_use, quota)) {
+  if (!is_near_limit(in_use, quota)) {
     add_defragmentation(facts, finding);
     return true;
   }
@@ -83,7 +78,7 @@ bool advise_on_quota(const Facts& facts, const MemberFacts& member, Finding& fin
   if (history) finding.text += " Old revisions take about " + bytes_in_words(*history) + ".";
   if (member.metrics && member.metrics->compacts_by_itself == true)
     finding.text += " A shorter --auto-compaction-retention would keep fewer revisions.";
-  if (!history || exceeds_four_fifths(in_use - *history, quota))
+  if (!history || is_near_limit(in_use - *history, quota))
     finding.text += " If a compaction frees too little, " + other_ways;
   add_compaction(facts, member, finding);
   add_defragmentation(facts, finding);
@@ -110,8 +105,7 @@ std::string usage_of(const MemberFacts& member) {
 }
 
 bool is_nearly_full(const MemberState& state) {
-  return exceeds_four_fifths(state.is_etcdpp ? state.db_in_use_bytes : state.db_bytes,
-                             state.quota_bytes);
+  return is_near_limit(state.is_etcdpp ? state.db_in_use_bytes : state.db_bytes, state.quota_bytes);
 }
 
 // `alarm disarm` would end all alarms, so `may_disarm` is false if there are others.
@@ -132,7 +126,7 @@ std::optional<Finding> short_volume(const MemberFacts& member, const Volume& vol
   const MemberState& state = *member.state;
   const std::int64_t growth =
       volume.name == "wal" ? 0 : std::max<std::int64_t>(state.quota_bytes - state.db_bytes, 0);
-  if (volume.free_bytes >= 2 * kWalSegmentBytes + growth) return std::nullopt;
+  if (volume.free_bytes >= kMinFreeBytes + growth) return std::nullopt;
   const bool is_full = volume.free_bytes < kWalSegmentBytes;
   std::string text = "The " + std::string(volume.name == "wal" ? "WAL" : "data") + " disk of " +
                      label_of(member) + " has only " + bytes_in_words(volume.free_bytes) + " of " +
@@ -300,7 +294,7 @@ Findings check_descriptors(const Facts& facts) {
   for (const MemberFacts& member : facts.members) {
     if (!member.metrics) continue;
     const MemberMetrics& metrics = *member.metrics;
-    if (!exceeds_four_fifths(metrics.open_descriptors, metrics.max_descriptors)) continue;
+    if (!is_near_limit(metrics.open_descriptors, metrics.max_descriptors)) continue;
     findings.push_back({.severity = Severity::kWarning,
                         .text = label_of(member) + " uses " +
                                 std::to_string(metrics.open_descriptors) + " of its " +
@@ -358,7 +352,7 @@ Findings check_cas(const Facts& facts) {
 }
 
 Findings check_archive(const Facts& facts) {
-  Findings findings;
+  Findings findings = find_missing_backup(facts);
   std::vector<std::string> unshared;
   bool is_wanted = false;
   bool may_have_writer = false;
@@ -415,4 +409,4 @@ Findings check_fsync(const Facts& facts) {
                    ". A power cut can lose acknowledged writes and damage the data."}};
 }
 
-}  // namespace etcd::ctl::doctor
+}  // namespace etcd::doctor

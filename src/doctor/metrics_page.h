@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-namespace etcd::ctl::doctor {
+namespace etcd::doctor {
 
 class MetricsPage {
  public:
@@ -34,4 +34,4 @@ class MetricsPage {
   std::map<std::string, std::vector<Series>, std::less<>> series_;
 };
 
-}  // namespace etcd::ctl::doctor
+}  // namespace etcd::doctor

@@ -3,10 +3,10 @@
 
 #include <string>
 
-#include "ctl/doctor/diagnosis.h"
-#include "ctl/doctor/facts.h"
+#include "doctor/diagnosis.h"
+#include "doctor/facts.h"
 
-namespace etcd::ctl::doctor {
+namespace etcd::doctor {
 
 // The text has no control characters except for the ends of its own lines.
 std::string report_text(const Diagnosis& diagnosis);
@@ -15,4 +15,4 @@ std::string report_text(const Diagnosis& diagnosis);
 // JavaScript's numbers cannot hold them.
 std::string report_json(const Facts& facts, const Diagnosis& diagnosis);
 
-}  // namespace etcd::ctl::doctor
+}  // namespace etcd::doctor

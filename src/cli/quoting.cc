@@ -1,4 +1,4 @@
-#include "ctl/quoting.h"
+#include "cli/quoting.h"
 
 #include <algorithm>
 
@@ -6,7 +6,7 @@
 #include "base/hex.h"
 #include "cli/terminal.h"
 
-namespace etcd::ctl {
+namespace etcd::cli {
 
 namespace {
 
@@ -52,7 +52,7 @@ std::string quoted_if_odd(std::string_view name) {
 }
 
 std::string on_one_line(std::string_view text) {
-  std::string line = cli::printable(text);
+  std::string line = printable(text);
   std::ranges::replace_if(
       line, [](char c) { return c == '\n' || c == '\t'; }, ' ');
   return line;
@@ -70,4 +70,4 @@ std::string shell_line(const std::vector<std::string>& words) {
   return line;
 }
 
-}  // namespace etcd::ctl
+}  // namespace etcd::cli

@@ -1,4 +1,4 @@
-#include "ctl/doctor/metrics_page.h"
+#include "doctor/metrics_page.h"
 
 #include <charconv>
 #include <cmath>
@@ -7,7 +7,7 @@
 #include "base/go_text.h"
 #include "base/url.h"
 
-namespace etcd::ctl::doctor {
+namespace etcd::doctor {
 
 namespace {
 
@@ -78,4 +78,4 @@ std::optional<double> MetricsPage::value(std::string_view name) const {
   return series.empty() ? std::nullopt : std::optional(series.front().value);
 }
 
-}  // namespace etcd::ctl::doctor
+}  // namespace etcd::doctor

@@ -2,12 +2,12 @@
 #include <cstdint>
 #include <string_view>
 
-#include "ctl/doctor/diagnosis.h"
-#include "ctl/doctor/readings.h"
-#include "ctl/doctor/report.h"
+#include "doctor/diagnosis.h"
+#include "doctor/readings.h"
+#include "doctor/report.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  using namespace etcd::ctl::doctor;
+  using namespace etcd::doctor;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   const MetricsPage before = MetricsPage::parse(text.substr(0, size / 2));
   const MetricsPage after = MetricsPage::parse(text.substr(size / 2));

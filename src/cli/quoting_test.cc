@@ -1,11 +1,11 @@
-#include "ctl/quoting.h"
+#include "cli/quoting.h"
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <cstdio>
 
-namespace etcd::ctl {
+namespace etcd::cli {
 namespace {
 
 TEST(Quoting, GivesAShellTheSameWords) {
@@ -35,4 +35,4 @@ TEST(Quoting, KeepsNamesAndSentencesOnOneLine) {
 }
 
 }  // namespace
-}  // namespace etcd::ctl
+}  // namespace etcd::cli
