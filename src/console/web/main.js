@@ -2,16 +2,18 @@
 import { h, patch } from './base/dom.js';
 import { isFailure } from './data/api.js';
 import { Cluster, POLL_MS } from './data/cluster.js';
+import { Doctor } from './data/health.js';
 import { secret } from './data/secret.js';
 import { activityView } from './views/activity.js';
 import { chartsView } from './views/charts.js';
-import { header } from './views/header.js';
+import { documentTitle, header } from './views/header.js';
 import { keyView } from './views/key.js';
 import { keysView } from './views/keys.js';
 import { leasesView, leaseView } from './views/leases.js';
 import { loginView } from './views/login.js';
 import { overviewView } from './views/overview.js';
-import { currentRoute, link } from './views/route.js';
+import { currentRoute, link, navigate } from './views/route.js';
+import { changeEntry } from './views/scrolling.js';
 import { spaceView } from './views/space.js';
 import { rolesView, usersView } from './views/users.js';
 import { repeatWhileVisible, Visit } from './views/visit.js';
@@ -33,10 +35,14 @@ const VIEWS = new Map([
   ['roles', rolesView],
 ]);
 
+/** After these failures, the host would not examine the cluster either. */
+const SHUT_OUT = /** @type {const} */ (['login', 'secret', 'offline']);
+
 const [banner, main] = ['header', 'main'].map(
   (tag) => /** @type {HTMLElement} */ (document.querySelector(tag)),
 );
 const cluster = new Cluster();
+const doctor = new Doctor(cluster);
 /** @type {Visit | undefined} */
 let visit;
 
@@ -67,15 +73,28 @@ function wantedView() {
 
 function open() {
   visit?.end();
-  visit = new Visit(wantedView(), { cluster, params: currentRoute().params, root: main, poll });
-  patch(banner, header(cluster));
+  const { params } = currentRoute();
+  visit = new Visit(wantedView(), { cluster, doctor, params, root: main, poll });
+  document.title = documentTitle();
+  patch(banner, header(cluster, doctor));
+}
+
+function redraw() {
+  if (visit?.view !== wantedView()) return open();
+  patch(banner, header(cluster, doctor));
+  visit.onPoll();
+}
+
+async function examine() {
+  const isShutOut = SHUT_OUT.some((kind) => isFailure(cluster.error, kind));
+  if (isShutOut) return doctor.distrust();
+  if (await doctor.examineIfDue()) redraw();
 }
 
 async function poll() {
   await cluster.poll();
-  if (visit?.view !== wantedView()) return open();
-  patch(banner, header(cluster));
-  visit.onPoll();
+  examine();
+  redraw();
 }
 
 /** Takes the secret out of the URL, so that a copied link does not have it. */
@@ -87,12 +106,20 @@ function takeSecret() {
 }
 
 takeSecret();
+changeEntry();
 addEventListener('hashchange', () => {
   takeSecret();
+  changeEntry();
   if (!visit) return;
   open();
   main.focus({ preventScroll: true });
-  scrollTo(0, 0);
 });
+// The browser ignores a link to the present URL.
+addEventListener('click', (event) => {
+  const href = event.target instanceof Element && event.target.closest('a')?.getAttribute('href');
+  const opensTab = event.ctrlKey || event.metaKey || event.shiftKey;
+  if (href && href === location.hash && !opensTab) navigate(href);
+});
+document.addEventListener('visibilitychange', () => visit && redraw());
 // The login polls by itself, once it has a token.
 repeatWhileVisible(async () => (visit?.view === loginView ? undefined : poll()), POLL_MS);

@@ -43,6 +43,7 @@ browserTest(
       'Status',
       'UserGet',
       'UserList',
+      'Watch',
     ]);
 
     const page = await visit(member);
@@ -194,7 +195,7 @@ browserTest('shows a user only the keys of their roles', async ({ rig, visit }) 
     await show(page, view);
     await see(page, 'permission denied');
   }
-  for (const view of [...VIEWS, 'keys?search=a']) await show(page, view);
+  for (const view of [...VIEWS, 'key?key=/hidden/b', 'keys?search=a']) await show(page, view);
   await page.getByRole('link', { name: '/app/*' }).click();
   await page.getByRole('link', { name: 'config' }).click();
   await page.getByRole('group', { name: 'Value' }).getByText('value').waitFor();

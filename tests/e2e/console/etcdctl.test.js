@@ -139,7 +139,7 @@ browserTest("shows the doctor's finding when the quorum is lost", async ({ rig, 
   const page = await visit(await rig.etcdctlConsole([members[0], members[2]]));
   await see(page, 'checks passed');
   await Promise.all([members[0].stop(), members[1].stop()]);
-  await see(page, 'No quorum');
+  await see(page, 'There is no quorum');
   await card(page, 'Doctor').getByText('Problem', { exact: true }).first().waitFor();
   await card(page, 'Members').getByText('connection refused').first().waitFor();
 });
@@ -149,7 +149,7 @@ browserTest('outlives its endpoint', async ({ rig, visit }) => {
   const page = await visit(await rig.etcdctlConsole([members[0]]));
   await see(page, 'All 3 members are up');
   await members[0].stop();
-  await see(page, 'etcd-1 cannot be reached');
+  await see(page, 'etcd-1 does not answer');
   await members[1].ctl('put', 'a', 'still there');
   await show(page, 'keys');
   await see(page, '1 key');
@@ -169,7 +169,8 @@ browserTest('reads the pages from a port that speaks only gRPC', async ({ rig, v
   const member = await rig.member(`--listen-client-http-urls=http://127.0.0.1:${port}`);
   await member.ctl('put', '/app/a/b', 'value');
   const page = await visit(await rig.etcdctlConsole([member]));
-  await see(page, 'Not checked: hashes.');
+  await see(page, 'Healthy');
+  assert.equal(await page.getByText('Not checked').count(), 0);
   await show(page, 'space');
   assert.equal((await rowsOf(page, 'Prefixes'))[0][0], '/app/a/');
 });
@@ -181,7 +182,7 @@ browserTest(
     const flags = [`--listen-client-http-urls=http://127.0.0.1:${port}`];
     const members = await rig.cluster([{ flags, program: GO_ETCD }]);
     const page = await visit(await rig.etcdctlConsole(members));
-    await see(page, 'The metrics of etcd-1 cannot be read');
+    await see(page, /Not checked: .*disk.*compaction/);
     assert.equal(await page.getByText('--archive-to turns it on').count(), 0);
     await show(page, 'charts');
     await see(page, 'No new samples');
@@ -198,7 +199,7 @@ browserTest('examines again, also if the polls show no change', async ({ rig, vi
   for (const { ID } of [...listed, ...listed])
     await run(`${process.env.BIN_DIR}/etcdctl`, [all, 'move-leader', ID]);
   await card(page, 'Doctor').getByText('The leader changed').waitFor();
-  await page.locator('header').getByText('Needs attention').waitFor();
+  await page.locator('header').getByText('Warning').waitFor();
 });
 
 browserTest('exits with an error if it cannot serve', async ({ rig }) => {

@@ -35,5 +35,9 @@ declare const d3: {
 };
 
 declare const Diff: {
-  diffArrays(a: string[], b: string[]): { value: string[]; added?: boolean; removed?: boolean }[];
+  diffArrays(
+    a: string[],
+    b: string[],
+    options: object,
+  ): { value: string[]; added?: boolean; removed?: boolean }[];
 };

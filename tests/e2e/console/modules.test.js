@@ -58,7 +58,7 @@ browserTest('modules', async ({ t, rig, visit }) => {
     assert.ok(deep.length < 30_000);
   });
 
-  await t.test('compares only a bounded number of lines', async () => {
+  await t.test('compares long texts, within a bounded time', async () => {
     const lines = (count, name) =>
       Array.from({ length: count }, (_, at) => `${name}${at}`).join('\n');
     const lineDiff = (before, after) => use('base/line_diff')('lineDiff', before, after);
@@ -79,104 +79,24 @@ browserTest('modules', async ({ t, rig, visit }) => {
         'skipped 4992 unchanged lines',
       ],
     );
-    assert.equal(await lineDiff(lines(1001, 'a'), lines(1000, 'b')), null);
+    const changed = async (before, after) =>
+      (await lineDiff(before, after))
+        .filter(({ kind }) => kind === 'added')
+        .map(({ text }) => text);
+    assert.deepEqual(await changed(long, `first\n${long}\nlast`), ['first', 'last']);
+    assert.deepEqual(await changed('a\r\nb\r\n', 'a\r\nc\r\n'), ['c']);
+    assert.deepEqual(await changed('a\n', 'a\r\n'), ['a\r']);
+    assert.equal(await lineDiff(lines(50_000, 'a'), lines(50_000, 'b')), null);
   });
 
-  await t.test('gives the verdict that the metrics of three members call for', async () => {
-    // The text is added to the metrics of `b`, whose link to `c` is in the state `link`.
-    const verdictWith = (text, link = 1) =>
-      page.evaluate(
-        async ([extra, state]) => {
-          const { Cluster } = await import('/console/data/cluster.js');
-          const { verdictOn } = await import('/console/data/health.js');
-          const { parseSample } = await import('/console/data/metrics.js');
-          const members = [...'abc'].map((id) => {
-            const lines = [...'abc'].map(
-              (to) => `etcd_network_active_peers{Remote="${to}"} ${id + to === 'bc' ? state : 1}`,
-            );
-            const sample = parseSample([...lines, id === 'b' ? extra : ''].join('\n'), 1e9);
-            const status = { leader: 'a', term: 1, errors: [] };
-            const samples = [sample, sample, sample];
-            return { id, name: id, clientUrls: [id], isObserved: true, status, samples };
-          });
-          const { tone, title } = verdictOn(Object.assign(new Cluster(), { members }));
-          return `${tone}: ${title}`;
-        },
-        [text, link],
-      );
-    assert.equal(await verdictWith('', 0), 'problem: Broken link');
-    const quota = 'etcd_server_quota_backend_bytes 2e9';
-    const damage = 'etcdpp_archive_damage_found_total 1';
-    for (const [text, verdict] of [
-      ['etcdpp_tls_issuer_expiry_time_seconds{use="peer"} +Inf', 'good: Healthy'],
-      ['etcdpp_tls_issuer_expiry_time_seconds{use="peer"} 1.1e6', 'warning: Certificate expires'],
-      ['etcdpp_tls_issuer_expiry_time_seconds{use="peer"} 9e5', 'problem: Certificate expired'],
-      ['etcdpp_tls_trusted_ca_expiry_time_seconds{use="peer"} 9e5', 'warning: Certificate expired'],
-      [`${quota}\netcdpp_volume_free_bytes{volume="wal"} 1e9`, 'good: Healthy'],
-      [`${quota}\netcdpp_volume_free_bytes{volume="data"} 1e9`, 'warning: Little disk space'],
-      ['etcdpp_volume_free_bytes{volume="wal"} 3e6', 'problem: Disk full'],
-      ['etcdpp_archive_active 1\netcdpp_archive_shared 0', 'problem: Archive fails'],
-      ['etcdpp_archive_active 0', 'warning: Archive fails'],
-      ['etcdpp_condition{condition="damaged"} 1', 'problem: Damaged member'],
-      ['etcdpp_condition{condition="differs"} 1', 'problem: Data differs'],
-      ['etcdpp_wal_write_waiting_seconds 6', 'problem: Disk hangs'],
-      ['etcdpp_stalled 1', 'problem: Stalled'],
-      ['etcdpp_large_packets_lost 1', 'problem: Large packets lost'],
-      ['etcdpp_mtu_handover_time_seconds 996401', 'warning: Large packets lost'],
-      ['etcdpp_mtu_handover_time_seconds 996400', 'good: Healthy'],
-      [damage, 'warning: Archive damaged'],
-      [`${damage}\netcdpp_archive_damage_found_time_seconds 996401`, 'warning: Archive damaged'],
-      [`${damage}\netcdpp_archive_damage_found_time_seconds 996400`, 'good: Healthy'],
+  await t.test('shows a long duration in two units', async () => {
+    for (const [seconds, text] of [
+      [176, '2 min 56 s'],
+      [600, '10 min'],
+      [10_680, '2 h 58 min'],
+      [255_600, '2 days 23 h'],
     ])
-      assert.equal(await verdictWith(text), verdict, text);
-  });
-
-  await t.test('gives the verdict that the witness of two members calls for', async () => {
-    // A member without metrics does not answer.
-    const verdictWith = (leader, ...texts) =>
-      page.evaluate(
-        async ([leaderId, pages]) => {
-          const { Cluster } = await import('/console/data/cluster.js');
-          const { verdictOn } = await import('/console/data/health.js');
-          const { parseSample } = await import('/console/data/metrics.js');
-          const members = [...'ab'].map((id, at) => {
-            const samples = [parseSample(pages[at] ?? '', 1e9)];
-            const status = pages[at] && { leader: leaderId, term: 1, errors: [] };
-            return { id, name: id, clientUrls: [id], isObserved: true, status, samples };
-          });
-          const { title, text } = verdictOn(Object.assign(new Cluster(), { members }));
-          return `${title}: ${text}`;
-        },
-        [leader, texts],
-      );
-    const witness = (state, reason = '') =>
-      [
-        ...['idle', 'paired', 'alone', 'unprotected'].map(
-          (one) => `etcdpp_witness_state{state="${one}"} ${Number(one === state)}`,
-        ),
-        'etcdpp_witness_problem{reason="the members have not paired yet"} 0',
-        reason && `etcdpp_witness_problem{reason="${reason}"} 1`,
-        'etcdpp_witness_since_time_seconds 1.7e+09',
-      ].join('\n');
-    const [idle, paired] = [witness('idle'), witness('paired')];
-    const alone = witness('alone', 'the other member is absent or behind');
-    const loser = witness('unprotected', 'the other member has won the ticket');
-    const failing = witness('unprotected', 'the storage fails');
-    for (const [expected, leader, ...texts] of [
-      [/^Healthy: .* Either voter can continue alone/, 'a', paired, paired],
-      [/^Healthy: .* no alarm\. Not checked/, 'a', idle, idle],
-      [/^Unprotected: b is .*: the storage fails\.$/, 'a', paired, failing],
-      [/^Alone: a has been alone since 2023-11-1.*absent or behind\.$/, 'a', alone],
-      [/^Alone: b /, 'b', loser, alone],
-      [/^No leader: .*An election/, '', alone],
-      [/^No leader: .*An election/, '', paired],
-      [/^No leader: .*won the ticket\. Start b/, '', loser],
-      [/^No quorum: .*needs 2 of its 2/, '', idle],
-      [/^Healthy/, 'a', idle, 'etcdpp_replica_lag_seconds 9'],
-      [/^Replica lags: The replica b .* 10 s ago/, 'a', idle, 'etcdpp_replica_lag_seconds 10'],
-      [/^Replica lags: The lag of .* b is unknown/, 'a', idle, 'etcdpp_replica_lag_seconds +Inf'],
-    ])
-      assert.match(await verdictWith(leader, ...texts), expected);
+      assert.equal(await use('base/format')('duration', seconds), text);
   });
 
   await t.test('derives rates and quantiles from metrics', async () => {

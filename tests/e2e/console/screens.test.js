@@ -85,7 +85,7 @@ browserTest('a lost quorum', async ({ rig, visit }) => {
   const members = await rig.cluster([{}, {}, {}]);
   await Promise.all([members[1].stop(), members[2].stop()]);
   const page = await visit(await rig.etcdctlConsole([members[0]]));
-  await see(page, 'No quorum');
+  await see(page, 'There is no quorum');
   await card(page, 'Doctor').getByText('Problem', { exact: true }).first().waitFor();
   for (const view of ['overview', 'activity']) await examine(page, `quorum-${view}`, view);
 });

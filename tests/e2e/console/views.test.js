@@ -103,7 +103,7 @@ browserTest('lists leases with their keys, in pages', async ({ rig, visit }) => 
   const rows = await rowsOf(page, 'Leases');
   assert.equal(rows.length, 100);
   assert.deepEqual(rows.slice(0, 2), [
-    ['0000000000000001', 'abcand 2 more', '2 h', '2 h'],
+    ['0000000000000001', 'abcand 2 more', '2 h 1 min', '2 h 1 min'],
     ['0000000000000002', 'No keys', 'expired', ''],
   ]);
   await page.getByRole('link', { name: 'Next 100 rows' }).click();
@@ -147,9 +147,12 @@ browserTest('follows a cluster as it loses its members', async ({ rig, visit }) 
     members[1].console,
   );
   await members[2].stop();
-  await see(page, 'etcd-3 cannot be reached');
+  await see(page, 'etcd-3 is down or cut off');
   await members[1].stop();
-  await see(page, 'Start etcd-2 and etcd-3');
+  await see(
+    page,
+    'etcd-1 has no leader, so its writes fail. It receives nothing from etcd-2 and etcd-3',
+  );
   assert.deepEqual(
     (await rowsOf(page, 'Members')).map(([, state]) => state),
     ['No leader', 'Unreachable', 'Unreachable'],
@@ -242,7 +245,10 @@ browserTest('reports damage in the archive', async ({ rig, visit }) => {
     fs.readdirSync(rig.folder, { recursive: true }).filter((name) => name.endsWith('base.json'));
   while (descriptions().length === 0) await page.waitForTimeout(100);
   fs.rmSync(`${rig.folder}/${descriptions()[0]}`);
-  await page.getByText('etcd-1 found damaged or missing objects').waitFor({ timeout: 60_000 });
+  await page
+    .getByText('etcd-1 found damaged or missing objects')
+    .first()
+    .waitFor({ timeout: 60_000 });
 });
 
 browserTest('works with the keyboard alone', async ({ rig, visit }) => {
@@ -264,7 +270,7 @@ browserTest('works with the keyboard alone', async ({ rig, visit }) => {
 browserTest('reports a full database', async ({ rig, visit }) => {
   const member = await rig.member('--quota-backend-bytes=1000000', '--space-alarm=manual');
   await assert.rejects(rig.connect(member).put('a', 'x'.repeat(1_200_000)), /space/);
-  await see(await visit(member), 'The alarm NOSPACE is raised');
+  await see(await visit(member), 'The alarm NOSPACE is up');
 });
 
 browserTest('costs an idle member less than 0.2 MiB', async ({ t, rig }) => {

@@ -11,7 +11,13 @@ const CHARACTERS = new RegExp(
     '){1,4096})|[^]',
   'g',
 );
-const INVISIBLE = /(?![\n\t])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
+// Persian and the scripts of India are spelled with joiners, and emoji are composed with them.
+const JOINING = '[[\\p{L}\\p{M}]&&[\\u0600-\\u0dff]]';
+const INVISIBLE = new RegExp(
+  `((?=\\p{Emoji}[^\\0-\\x7f])\\p{RGI_Emoji}|(?<=${JOINING})[\\u200c\\u200d]|\\r\\n|[\\n\\t])` +
+    '|[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]',
+  'gv',
+);
 const ESCAPES = /\\(?:x([\da-fA-F]{2})|u([\da-fA-F]{4})|U(00(?:0[\da-fA-F]|10)[\da-fA-F]{4})|(.))/g;
 /** @type {Record<string, string>} */
 const LETTER_ESCAPES = {
@@ -63,11 +69,12 @@ export function toEscapedText(bytes) {
 }
 
 /**
- * Escapes control and bidirectional characters, but no line breaks or tabs.
+ * Escapes control and bidirectional characters, but no line breaks, tabs or needed joiners.
  * @param {string} text
  */
 export function visible(text) {
-  return text.replace(INVISIBLE, (character) => {
+  return text.replace(INVISIBLE, (character, isHarmless) => {
+    if (isHarmless) return character;
     const digits = Number(character.codePointAt(0)).toString(16);
     return digits.length > 4 ? `\\U${digits.padStart(8, '0')}` : `\\u${digits.padStart(4, '0')}`;
   });
@@ -75,7 +82,7 @@ export function visible(text) {
 
 /** Returns one line of text, which unescaped() turns back into the key. @param {Bytes} key */
 export function shown(key) {
-  const line = key.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('\t', '\\t');
+  const line = key.replace(/[\\\n\r\t]/g, (special) => JSON.stringify(special).slice(1, -1));
   return visible(toEscapedText(line));
 }
 

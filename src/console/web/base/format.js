@@ -23,13 +23,22 @@ export function percent(share) {
   return `${number(Math.round(share * 1000) / 10)} %`;
 }
 
+/**
+ * @param {number} amount It counts the small unit, of which the large one has `ratio`.
+ * @param {number} ratio @param {string} large @param {string} small
+ */
+function inTwoUnits(amount, ratio, large, small) {
+  const remainder = Math.floor(amount % ratio);
+  return `${Math.floor(amount / ratio)} ${large}${remainder > 0 ? ` ${remainder} ${small}` : ''}`;
+}
+
 /** @param {number} seconds */
 export function duration(seconds) {
   if (seconds > 0 && seconds < 0.9995) return `${threeDigits.format(seconds * 1000)} ms`;
   if (seconds < 120) return `${threeDigits.format(seconds)} s`;
-  if (seconds < 7200) return `${Math.floor(seconds / 60)} min`;
-  if (seconds < 172800) return `${Math.floor(seconds / 3600)} h`;
-  return `${Math.floor(seconds / 86400)} days`;
+  if (seconds < 7200) return inTwoUnits(seconds, 60, 'min', 's');
+  if (seconds < 172800) return inTwoUnits(seconds / 60, 60, 'h', 'min');
+  return inTwoUnits(seconds / 3600, 24, 'days', 'h');
 }
 
 /** Returns the local time of day. @param {number | string} time */

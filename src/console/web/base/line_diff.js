@@ -1,7 +1,6 @@
 // Compares two texts line by line, with the library in lib/diff.js.
 
-/** The library's time grows with the square of this number. */
-export const MAX_DIFFERING_LINES = 2000;
+const MAX_DIFF_MS = 2000;
 const CONTEXT_LINES = 3;
 
 /** @typedef {{ kind: 'same' | 'added' | 'removed' | 'skipped', text: string }} DiffLine */
@@ -28,19 +27,41 @@ function withoutDistantLines(lines) {
 }
 
 /**
- * Returns null if too many lines lie between the first and the last difference.
+ * The library's time grows with the square of the changes, and Debian 12's version has no limit.
+ * @param {string[]} before @param {string[]} after
+ */
+function changesInTime(before, after) {
+  const deadline = performance.now() + MAX_DIFF_MS;
+  const timeout = new Error('the comparison takes too long');
+  let comparisons = 0;
+  const comparator = (/** @type {string} */ a, /** @type {string} */ b) => {
+    if (++comparisons % 1024 === 0 && performance.now() > deadline) throw timeout;
+    return a === b;
+  };
+  try {
+    return Diff.diffArrays(before, after, { comparator });
+  } catch (error) {
+    if (error !== timeout) throw error;
+    return null;
+  }
+}
+
+/**
+ * Returns null if there are too many changes. A carriage return shows only if the line ends differ.
  * @param {string} before @param {string} after
  */
 export function lineDiff(before, after) {
-  const [a, b] = [before.split('\n'), after.split('\n')];
+  const lineEnd = /(?<!\r)\n/.test(`${before} ${after}`) ? '\n' : '\r\n';
+  const [a, b] = [before.split(lineEnd), after.split(lineEnd)];
   const shorter = Math.min(a.length, b.length);
   let head = 0;
   let tail = 0;
   while (head < shorter && a[head] === b[head]) head++;
   while (head + tail < shorter && a.at(-1 - tail) === b.at(-1 - tail)) tail++;
   const [removed, added] = [a.slice(head, a.length - tail), b.slice(head, b.length - tail)];
-  if (removed.length + added.length > MAX_DIFFERING_LINES) return null;
-  const middle = Diff.diffArrays(removed, added).flatMap((part) => {
+  const changes = changesInTime(removed, added);
+  if (!changes) return null;
+  const middle = changes.flatMap((part) => {
     if (part.added) return linesOf('added', part.value);
     return linesOf(part.removed ? 'removed' : 'same', part.value);
   });

@@ -1,5 +1,4 @@
-// The requests to the host of the page; console.h lists them. The token of a login lasts as long
-// as the tab.
+// The requests to the host of the page; console.h lists them. A login lasts as long as the tab.
 import { fromArray, toArray, toQuery, toText } from '../base/bytes.js';
 import { Message } from '../base/protobuf.js';
 import { secret } from './secret.js';
@@ -7,6 +6,8 @@ import { secret } from './secret.js';
 /** @import { Bytes } from '../base/bytes.js' */
 
 const TIMEOUT_MS = 60_000;
+/** The limit of the polls. `etcdctl console` gives up on a member before that. */
+export const POLL = { timeoutMs: 4000 };
 
 /**
  * @typedef {'login' | 'secret' | 'denied' | 'compacted' | 'learner' | 'missing' | 'offline'
@@ -54,14 +55,22 @@ export const session = {
   end() {
     this.begin('', '');
   },
+  /** Makes the member forget the login, too. */
+  async logOut() {
+    const forgotten = send('logout', { method: 'POST', ...POLL });
+    this.end();
+    await forgotten.catch(() => {});
+  },
 };
 
-/** @param {string} path @param {RequestInit} [options] */
-async function send(path, options) {
+/** @typedef {RequestInit & { timeoutMs?: number }} Options */
+
+/** @param {string} path @param {Options} options */
+async function send(path, { timeoutMs = TIMEOUT_MS, ...options }) {
   const headers = new Headers({ 'X-Etcd-Console': secret.value ?? '1' });
   if (session.token) headers.set('Authorization', session.token);
   try {
-    const signal = AbortSignal.timeout(TIMEOUT_MS);
+    const signal = AbortSignal.timeout(timeoutMs);
     const response = await fetch(`api/${path}`, { ...options, headers, signal });
     return { response, body: new Uint8Array(await response.arrayBuffer()) };
   } catch {
@@ -71,7 +80,7 @@ async function send(path, options) {
 
 /**
  * If the host refuses the tab's secret, the request is sent once more with that of another tab.
- * @param {string} path @param {RequestInit} [options]
+ * @param {string} path @param {Options} options
  */
 async function exchange(path, options) {
   const answer = await send(path, options);
@@ -83,9 +92,12 @@ async function exchange(path, options) {
   return send(path, options);
 }
 
-/** @param {string} path @param {Record<string, Bytes | number | undefined>} parameters */
-export async function get(path, parameters = {}) {
-  const { response, body } = await exchange(`${path}?${toQuery(parameters)}`);
+/**
+ * @param {string} path @param {Record<string, Bytes | number | undefined>} parameters
+ * @param {Options} options
+ */
+export async function get(path, parameters = {}, options = {}) {
+  const { response, body } = await exchange(`${path}?${toQuery(parameters)}`, options);
   const text = new TextDecoder().decode(body);
   if (response.ok) return text;
   throw new Failure(text.trim(), response.status === 404 ? 'missing' : kindOf(text.trim()));
@@ -93,12 +105,13 @@ export async function get(path, parameters = {}) {
 
 /**
  * @param {string} method @param {Bytes} request
- * @param {string} [member] Without it, any member may answer.
+ * @param {{ member?: string, timeoutMs?: number }} options Without a member, any may answer.
  */
-export async function call(method, request, member) {
+export async function call(method, request, { member, timeoutMs } = {}) {
   const { response, body } = await exchange(`call/${method}?${toQuery({ member })}`, {
     method: 'POST',
     body: toArray(request),
+    timeoutMs,
   });
   if (response.headers.get('Grpc-Status') === '0') return new Message(fromArray(body));
   const text = toText(fromArray(body)).trim();

@@ -1,6 +1,6 @@
 // etcd's gRPC methods. The field numbers are those of src/proto.
 import { asBytes, encode } from '../base/protobuf.js';
-import { call } from './api.js';
+import { call, POLL } from './api.js';
 
 /** @import { Bytes } from '../base/bytes.js' */
 /** @typedef {Awaited<ReturnType<typeof status>>} Status */
@@ -11,7 +11,7 @@ const ACCESSES = ['Read', 'Write', 'Read and write'];
 const LEASE_DIGITS = 16;
 
 export async function memberList() {
-  const response = await call('Cluster/MemberList', '');
+  const response = await call('Cluster/MemberList', '', POLL);
   return {
     clusterId: response.message(1).id(1),
     answeredBy: response.message(1).id(2),
@@ -29,7 +29,7 @@ export async function memberList() {
 /** @param {string} member */
 export async function status(member) {
   const wantsEtcdppVersion = encode({ 100: true });
-  const response = await call('Maintenance/Status', wantsEtcdppVersion, member);
+  const response = await call('Maintenance/Status', wantsEtcdppVersion, { member, ...POLL });
   return {
     answeredBy: response.message(1).id(2),
     revision: response.message(1).number(3),
@@ -70,6 +70,19 @@ export async function range({ key, end, limit, revision, keysOnly }) {
         readAt,
       })),
   };
+}
+
+/**
+ * Replays a key's deletions. `deletedAt` is the revision of the last one, or 0. `compactedAt` is
+ * set instead if the history does not reach back to `revision`.
+ * @param {Bytes} key @param {number} revision
+ */
+export async function replayDeletions(key, revision) {
+  const withoutPuts = '\0';
+  const request = encode({ 1: encode({ 1: key, 3: revision, 5: withoutPuts }) });
+  const response = await call('Watch/Watch', request);
+  const deletedAt = response.messages(11).at(-1)?.message(2).number(3) ?? 0;
+  return { deletedAt, compactedAt: response.number(5) };
 }
 
 /** Returns the ids with leading zeros, as etcdctl prints them. */

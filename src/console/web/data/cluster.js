@@ -1,6 +1,6 @@
 // What the page knows of the cluster: its members, their status, and 15 minutes of their metrics.
 import { fromText } from '../base/bytes.js';
-import { get, messageOf, session } from './api.js';
+import { get, messageOf, POLL, session } from './api.js';
 import { memberList, status } from './calls.js';
 import { parseSample } from './metrics.js';
 import { readHost } from './pages.js';
@@ -16,6 +16,7 @@ import { readHost } from './pages.js';
  */
 
 export const POLL_MS = 2000;
+const MAX_POLL_AGE_MS = POLL_MS + 2 * POLL.timeoutMs;
 export const HISTORY_MS = 15 * 60_000;
 
 export class Cluster {
@@ -26,12 +27,13 @@ export class Cluster {
   error = null;
   /** @type {Awaited<ReturnType<typeof readHost>> | null} */
   host = null;
-  /**
-   * The doctor's last report, and when it came.
-   * @type {{ diagnosis: import('./pages.js').Diagnosis, time: number } | undefined}
-   */
-  examination;
+  /** The last poll that succeeded ended then. */
+  polledAt = 0;
 
+  /** A hidden tab does not poll, so its data is stale without an error. */
+  get isStale() {
+    return Boolean(this.error) || Date.now() - this.polledAt > MAX_POLL_AGE_MS;
+  }
   get isServedByMember() {
     return this.host?.program === 'etcd';
   }
@@ -69,23 +71,45 @@ export class Cluster {
     return tables && tables.peers?.get(member.id) === 1;
   }
 
+  /** Names the program that served the page, and has stopped answering. */
+  explainSilence() {
+    const name = this.isServedByMember ? this.observed.at(0)?.name : this.host && 'etcdctl console';
+    return name ? `${name}, which served this page, does not answer.` : messageOf(this.error);
+  }
+
+  // If the list fails, the known members are still asked, so that the silent ones get their error.
   async poll() {
     try {
       this.host ??= await readHost();
-      const list = await memberList();
-      const members = list.members.map((listed) => ({
-        ...listed,
-        isObserved: this.isServedByMember
-          ? listed.id === list.answeredBy
-          : listed.clientUrls.length > 0,
-        samples: this.members.find(({ id }) => id === listed.id)?.samples ?? [],
-      }));
-      await Promise.all(members.filter((member) => member.isObserved).map(observe));
-      members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
-      Object.assign(this, { id: list.clusterId, members, error: null });
+      const [list, known] = await Promise.all([
+        memberList().catch((error) => ({ error })),
+        Promise.all(this.members.map(observe)),
+      ]);
+      if ('error' in list) {
+        this.members = known;
+        if (this.answering.length === 0 || list.error.kind !== 'other') throw list.error;
+      } else {
+        this.id = list.clusterId;
+        this.members = await this.#merged(list, known);
+      }
+      Object.assign(this, { error: null, polledAt: Date.now() });
     } catch (error) {
       this.error = error;
     }
+  }
+
+  /** @param {Awaited<ReturnType<typeof memberList>>} list @param {Member[]} known */
+  async #merged({ members, answeredBy }, known) {
+    const merged = await Promise.all(
+      members.map((listed) => {
+        const isObserved = this.isServedByMember
+          ? listed.id === answeredBy
+          : listed.clientUrls.length > 0;
+        const same = known.find((one) => one.id === listed.id && one.isObserved === isObserved);
+        return same ? { ...same, ...listed } : observe({ ...listed, isObserved, samples: [] });
+      }),
+    );
+    return merged.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
   }
 }
 
@@ -93,12 +117,15 @@ export class Cluster {
 export const currentSamples = (member) =>
   member?.status && !member.metricsError ? member.samples : [];
 
-/** @param {Member} member */
-async function observe(member) {
+/** Returns the member with its present status. @param {Member} earlier */
+async function observe(earlier) {
+  if (!earlier.isObserved) return earlier;
+  /** @type {Member} */
+  const member = { ...earlier, status: undefined, error: undefined, metricsError: undefined };
   const stranger = 'another member has answered: the endpoint may be a load balancer';
   const [answer, sample] = await Promise.allSettled([
     status(member.id),
-    get('page/metrics', { member: member.id }).then((page) => parseSample(page, Date.now())),
+    get('page/metrics', { member: member.id }, POLL).then((page) => parseSample(page, Date.now())),
   ]);
   if (answer.status === 'rejected') member.error = messageOf(answer.reason);
   else if (answer.value.answeredBy !== member.id) member.error = stranger;
@@ -108,6 +135,7 @@ async function observe(member) {
   if (sample.status === 'rejected') member.metricsError = messageOf(sample.reason);
   else if (sample.value.tables.ids?.has(member.id) === false) member.metricsError = stranger;
   else member.samples.push(sample.value);
+  return member;
 }
 
 /**

@@ -1,10 +1,23 @@
 // Finds the earlier versions of a key: each is the key one revision before its next write.
 import { isFailure } from './api.js';
-import { range } from './calls.js';
+import { range, replayDeletions } from './calls.js';
 
 /** @import { KeyValue } from './calls.js' */
 
 const PAGE_VERSIONS = 20;
+
+/**
+ * Returns the revision of the key's last deletion, or 0 if there is none from the revision `since`
+ * on. It needs no records of requests, so a restart loses nothing.
+ * @param {string} key
+ */
+export async function lastDeletion(key) {
+  for (let since = 1; ;) {
+    const { deletedAt, compactedAt } = await replayDeletions(key, since);
+    if (compactedAt <= since) return { deletedAt, since };
+    since = compactedAt;
+  }
+}
 
 /**
  * Returns the version before `kv`, or null if there is none or it was compacted.

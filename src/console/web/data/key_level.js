@@ -7,8 +7,9 @@ import { range } from './calls.js';
 /** @import { KeyValue } from './calls.js' */
 /**
  * A row without `kv` is a folder: all keys that begin with `path`, which ends with a slash.
+ * A selection with `at` shows the past, also behind its links.
  * @typedef {{ path: Bytes, keys: number, kv?: KeyValue }} Row
- * @typedef {{ prefix: Bytes, from?: Bytes, to?: Bytes, revision?: number }} Selection
+ * @typedef {{ prefix: Bytes, from?: Bytes, to?: Bytes, revision?: number, at?: number }} Selection
  * @typedef {{ row: Row, first: Bytes, remaining: number }} Found
  */
 /**
@@ -53,7 +54,7 @@ function levelOf(found, known, revision) {
  */
 export async function* listLevel(selection) {
   const { start, end } = boundsOf(selection);
-  let revision = selection.revision ?? 0;
+  let revision = selection.at || (selection.revision ?? 0);
   /** @type {Found[]} */
   const found = [];
   for (let key = start, limit = 1; found.length <= PAGE_ROWS && (end === NO_END || key < end);) {

@@ -12,17 +12,8 @@ const TOTALS = {
   etcd_network_client_grpc_sent_bytes_total: 'sentBytes',
   etcdpp_archive_active: 'writesArchive',
   etcdpp_archive_behind_seconds: 'archiveBehindSeconds',
-  etcdpp_archive_damage_found_time_seconds: 'archiveDamagedAt',
-  etcdpp_archive_damage_found_total: 'archiveDamages',
-  etcdpp_archive_foreign_histories: 'foreignHistories',
-  etcdpp_archive_shared: 'sharesArchive',
-  etcdpp_digest_disputed: 'isDisputed',
-  etcdpp_large_packets_lost: 'losesLargePackets',
-  etcdpp_mtu_handover_time_seconds: 'mtuHandoverAt',
   etcdpp_replica_lag_entries: 'replicaLagEntries',
   etcdpp_replica_lag_seconds: 'replicaLagSeconds',
-  etcdpp_stalled: 'isStalled',
-  etcdpp_wal_write_waiting_seconds: 'walWaitingSeconds',
   etcdpp_witness_since_time_seconds: 'witnessSince',
   grpc_server_msg_received_total: 'requests',
   process_cpu_seconds_total: 'cpuSeconds',
@@ -37,11 +28,6 @@ const TABLES = {
   etcd_disk_wal_fsync_duration_seconds_bucket: ['syncSeconds', 'le'],
   etcd_network_active_peers: ['peers', 'Remote'],
   etcd_server_id: ['ids', 'server_id'],
-  etcdpp_condition: ['conditions', 'condition'],
-  etcdpp_tls_certificate_expiry_time_seconds: ['certificates', 'use'],
-  etcdpp_tls_issuer_expiry_time_seconds: ['issuers', 'use'],
-  etcdpp_tls_trusted_ca_expiry_time_seconds: ['trustedCas', 'use'],
-  etcdpp_volume_free_bytes: ['freeBytes', 'volume'],
   etcdpp_witness_problem: ['witnessReasons', 'reason'],
   etcdpp_witness_state: ['witnessStates', 'state'],
 };
@@ -76,7 +62,7 @@ export function parseSample(page, time) {
 }
 
 /** Returns the label whose gauge is set. @param {Map<string, number> | undefined} table */
-export const labelThatIsSet = (table) => [...(table ?? [])].find(([, isSet]) => isSet)?.[0];
+const labelThatIsSet = (table) => [...(table ?? [])].find(([, isSet]) => isSet)?.[0];
 
 /**
  * Returns undefined unless the member has --witness and is one of two voters. The state is

@@ -1,6 +1,6 @@
 // The pages that only etcd++ has, and the doctor's report. docs/internals/pages.md
 // describes their fields. Keys and names in them have Go's escapes, except in the page of space.
-import { get } from './api.js';
+import { get, POLL } from './api.js';
 
 /** @import { Bytes } from '../base/bytes.js' */
 /**
@@ -13,17 +13,18 @@ import { get } from './api.js';
  * @typedef {{ client: string, key: string, range_end: string, revisions_behind: number,
  *   unsent_bytes: number, stopped_reading: boolean }} Watch
  * @typedef {{ time: string, client?: string, host?: string, method: string, error?: string,
- *   operations?: { key?: string, range_end?: string }[], lease?: string, subject?: string,
- *   revision?: number, deleted?: number, deleted_keys?: string[], took_us: number, turn_us: number,
- *   raft_us: number, queue_us: number, work_us: number }} RequestRecord
- * @typedef {{ severity: 'problem' | 'warning', text: string, only_if?: string, commands?: string[],
- *   manual?: string }} Finding
+ *   operations?: { type: string, key?: string, range_end?: string }[], lease?: string,
+ *   subject?: string, revision?: number, deleted?: number, deleted_keys?: string[],
+ *   took_us: number, turn_us: number, raft_us: number, queue_us: number,
+ *   work_us: number }} RequestRecord
+ * @typedef {{ severity: 'problem' | 'warning' | 'advice', check: string, text: string,
+ *   only_if?: string, commands?: string[], manual?: string }} Finding
  * @typedef {{ findings: Finding[], passed: string[], skipped: { check: string, reason: string }[],
- *   facts: { time_s: number } }} Diagnosis
+ *   unexamined: string[], facts: { time_s: number } }} Diagnosis
  */
 
 /** @returns {Promise<{ program: 'etcd' | 'etcdctl', user?: string }>} */
-export const readHost = async () => JSON.parse(await get('host'));
+export const readHost = async () => JSON.parse(await get('host', {}, POLL));
 
 /** @returns {Promise<Diagnosis>} */
 export const readDiagnosis = async () => JSON.parse(await get('doctor'));

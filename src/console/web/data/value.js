@@ -44,7 +44,8 @@ async function recognize(value) {
   if (!isUtf8(value) || value.includes('\0')) return { label: 'Binary data', formats: new Map() };
   const text = toText(value);
   if (!/^\s*[{[]/.test(text) || !isJson(text)) {
-    return { label: 'Text', formats: new Map([['Text', () => text]]) };
+    const label = text.includes('\r\n') ? 'Text with CRLF' : 'Text';
+    return { label, formats: new Map([['Text', () => text]]) };
   }
   const isSecret = JSON.parse(text).kind === 'Secret';
   return { label: 'JSON', isSecret, formats: new Map([['JSON', () => indented(text)]]) };

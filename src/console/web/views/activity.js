@@ -73,8 +73,8 @@ const CLIENT_COLUMNS = [
 
 /** @type {Column<Sampled>[]} */
 const SAMPLED_COLUMNS = [
-  ['Calls', ({ calls, seconds }) => `${format.number(calls / seconds)}/s`, 'number'],
-  ['Traffic', ({ bytes, seconds }) => `${format.bytes(bytes / seconds)}/s`, 'number.extra'],
+  ['Calls', ({ calls }) => `${format.number(calls)}/s`, 'number'],
+  ['Traffic', ({ bytes }) => `${format.bytes(bytes)}/s`, 'number.extra'],
 ];
 
 /** @type {Column<Watch>[]} */

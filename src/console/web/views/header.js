@@ -1,10 +1,13 @@
 // The bar above every view: links to the views, the cluster's health, and the user.
 import { shown } from '../base/bytes.js';
 import { h } from '../base/dom.js';
+import * as format from '../base/format.js';
 import { isFailure, session } from '../data/api.js';
 import { verdictOn } from '../data/health.js';
 import { currentRoute, link } from './route.js';
 import { button } from './widgets.js';
+
+/** @import { Cluster } from '../data/cluster.js' */
 
 const TITLES = ['Overview', 'Charts', 'Space', 'Activity', 'Keys', 'Leases', 'Users'];
 /** These views have no link of their own in the bar. */
@@ -15,17 +18,31 @@ const PARENTS = new Map([
 ]);
 
 // The reload drops all that the user has read.
-function logOut() {
-  session.end();
+async function logOut() {
+  await session.logOut();
   location.reload();
 }
 
-/** @param {import('../data/cluster.js').Cluster} cluster */
-export function header(cluster) {
+/** Tabs of the browser differ in it. */
+export function documentTitle() {
+  const { view, params } = currentRoute();
+  const subject = params.key ?? params.search ?? params.prefix ?? params.id ?? '';
+  const name = view[0].toUpperCase() + view.slice(1);
+  return [shown(subject), shown(name), `etcd++ ${location.host}`].filter(Boolean).join(' · ');
+}
+
+/** @param {Cluster} cluster */
+const staleNote = ({ error, polledAt }) =>
+  Boolean(error) &&
+  polledAt > 0 &&
+  h('p.stale', `No answer since ${format.clock(polledAt)}. This page may be out of date.`);
+
+/** @param {Cluster} cluster @param {import('../data/health.js').Doctor} doctor */
+export function header(cluster, doctor) {
   const brand = h('span.brand', h('img', { src: 'icon.svg', alt: '' }), 'etcd++');
   if (isFailure(cluster.error, 'login') || isFailure(cluster.error, 'secret')) return brand;
   const view = PARENTS.get(currentRoute().view) ?? currentRoute().view;
-  const { tone, title } = verdictOn(cluster);
+  const { tone, title, text } = verdictOn(cluster, doctor);
   return [
     brand,
     h(
@@ -41,9 +58,10 @@ export function header(cluster) {
     ),
     h(
       'div.session',
-      h(`a.health.${tone}`, { href: link('overview') }, title),
+      h(`a.health.${tone}`, { href: link('overview'), title: text }, title),
       h('span.user', shown(cluster.user)),
       session.token && button('Log out', logOut),
     ),
+    staleNote(cluster),
   ];
 }

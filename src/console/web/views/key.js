@@ -4,11 +4,22 @@ import * as format from '../base/format.js';
 import { shellLine } from '../base/shell.js';
 import { Failure, messageOf } from '../data/api.js';
 import { range, timeToLive } from '../data/calls.js';
+import { POLL_MS } from '../data/cluster.js';
+import { lastDeletion } from '../data/key_history.js';
 import { deletionsCard } from './key_deletions.js';
 import { versionsCard } from './key_versions.js';
 import { amendRoute, link } from './route.js';
 import { readVersion, valueCard } from './value.js';
-import { breadcrumbs, command, heading, leaseLink, notice, pendingCard, tile } from './widgets.js';
+import {
+  breadcrumbs,
+  command,
+  heading,
+  leaseLink,
+  notice,
+  pendingCard,
+  tile,
+  whenLoaded,
+} from './widgets.js';
 
 /** @import { Content } from '../base/dom.js' */
 /** @import { KeyValue } from '../data/calls.js' */
@@ -52,11 +63,20 @@ function existingKey(visit, newest, deletions) {
   const choices = { tab: visit.params.tab };
   let selected = newest;
   let version = visit.load(() => readVersion(newest));
+  let whole = Promise.resolve(newest);
   let lease = visit.load(() => readLease(newest));
+  visit.onPoll = () => {
+    const { value } = lease;
+    if (value?.id)
+      lease = Object.assign(
+        visit.load(async () => readLease(await whole)),
+        { value },
+      );
+  };
 
   const versions = versionsCard(visit, newest, (kv) => {
     selected = kv;
-    const whole = readWhole(kv);
+    whole = readWhole(kv);
     version = visit.load(async () => readVersion(await whole));
     lease = visit.load(async () => readLease(await whole));
     amendRoute({ revision: kv.readAt });
@@ -76,12 +96,42 @@ function existingKey(visit, newest, deletions) {
   };
 }
 
-/** @param {string} key @param {() => Content} deletions */
-function missingKey(key, deletions) {
+/** @param {string} key @param {Awaited<ReturnType<typeof lastDeletion>>} deletion */
+function pastOf(key, { deletedAt, since }) {
+  const history = since > 1 ? `since the compaction at revision ${format.number(since)}` : 'either';
+  if (!deletedAt) return `The history has no deletion of it ${history}.`;
+  const href = link('key', { key, revision: deletedAt - 1 });
+  return [
+    `It was deleted at revision ${format.number(deletedAt)}. `,
+    deletedAt > since
+      ? h('a', { href }, 'Show its last value')
+      : 'Its last value was compacted; an archive still has it.',
+  ];
+}
+
+/** @param {Visit} visit @param {string} key @param {() => Content} deletions */
+function missingKey(visit, key, deletions) {
+  const deletion = visit.load(() => lastDeletion(key));
+  const title = visit.params.revision ? 'This key did not exist then' : 'This key does not exist';
   return () => {
     const advice = h('a', { href: link('keys', { prefix: key }) }, 'List keys that begin with it');
-    const explanation = h('section.card', notice('This key does not exist', advice));
-    return h('div.with-aside', explanation, deletions());
+    const past = whenLoaded(deletion, (found) => h('p.notice.past', pastOf(key, found)));
+    return h('div.with-aside', h('section.card', notice(title, advice), past), deletions());
+  };
+}
+
+/**
+ * Returns a function that draws a hint once the key is no longer as it was read.
+ * @param {Visit} visit @param {string} key @param {KeyValue | undefined} kv
+ */
+function changeHint(visit, key, kv) {
+  const read = async () => (await range({ key, keysOnly: true })).kvs.at(0)?.modified ?? 0;
+  const present = visit.load(read, { everyMs: POLL_MS });
+  return () => {
+    if (present.value === undefined || present.value === (kv?.modified ?? 0)) return undefined;
+    const change = present.value ? 'written' : 'deleted';
+    const newest = h('a', { href: link('key', { key }) }, 'Open the newest');
+    return h('p.hint', `The key has been ${change} since this page was opened. `, newest);
   };
 }
 
@@ -100,7 +150,9 @@ export function keyView(visit) {
     if (!key) throw new Failure('The URL names no key.', 'other');
     const [kv] = (await range({ key, revision })).kvs;
     const deletions = deletionsCard(visit, key);
-    return kv ? existingKey(visit, kv, deletions) : missingKey(key, deletions);
+    const body = kv ? existingKey(visit, kv, deletions) : missingKey(visit, key, deletions);
+    const hint = revision ? undefined : changeHint(visit, key, kv);
+    return () => [h('div', hint?.()), body()];
   });
   return () => [
     heading('Key', subtitleOf(key, revision)),

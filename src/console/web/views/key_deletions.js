@@ -1,6 +1,7 @@
 // The card of a key that says who deleted it.
 import { h } from '../base/dom.js';
 import * as format from '../base/format.js';
+import { isFailure } from '../data/api.js';
 import { readFromAll } from '../data/cluster.js';
 import { newestFirst, readRequests } from '../data/pages.js';
 import { clientOf } from './records.js';
@@ -46,6 +47,9 @@ function deletionsList(key, { records, since, hints }) {
 /** @param {import('./visit.js').Visit} visit @param {string} key */
 export function deletionsCard(visit, key) {
   const loading = visit.load(() => readDeletions(visit.cluster, key));
-  const body = () => whenLoaded(loading, (deletions) => deletionsList(key, deletions));
+  const body = () =>
+    isFailure(loading.error, 'denied')
+      ? h('p.padded.muted', 'Only the role root may see who has deleted a key.')
+      : whenLoaded(loading, (deletions) => deletionsList(key, deletions));
   return () => card({ title: 'Deletions' }, body());
 }

@@ -4,18 +4,17 @@ import { h } from '../base/dom.js';
 import * as format from '../base/format.js';
 import { placeOf } from '../data/key_search.js';
 import { link } from './route.js';
-import { button, card, notice, table, tableEnd } from './widgets.js';
+import { button, card, deletedKeyHint, notice, table, tableEnd } from './widgets.js';
 
 /** @import { Search } from '../data/key_search.js' */
 
-/** @param {string} key @param {string} part */
-function markedLink(key, part) {
-  const start = placeOf(key, part);
-  const end = start + part.length;
+/** @param {string} key @param {string} part @param {number} [revision] */
+function markedLink(key, part, revision) {
+  const { start, end } = placeOf(key, part) ?? {};
   const pieces = [key.slice(0, start), key.slice(start, end), key.slice(end)].map(shown);
   return h(
     'a.key.leaf',
-    { href: link('key', { key }) },
+    { href: link('key', { key, revision }) },
     pieces[0],
     h('mark', pieces[1]),
     pieces[2],
@@ -35,13 +34,16 @@ export function searchCard(selection, part, loading, { matches, searched, total,
     controls: loading.isRunning && button('Stop', loading.stop),
   };
   const list = table('Matches', matches, [
-    ['Name', ({ key }) => markedLink(key, part), 'wide.widest'],
-    ['Version', ({ version }) => format.number(version), 'number.extra'],
+    ['Name', ({ key }) => markedLink(key, part, selection.at), 'wide.widest'],
+    ['Version', ({ version }) => format.number(version), 'number'],
     ['Mod revision', ({ modified }) => format.number(modified), 'number.extra'],
   ]);
+  const deleted = deletedKeyHint(
+    part.startsWith(selection.prefix) ? part : selection.prefix + part,
+  );
   const nothing = next
     ? notice('No match so far', 'The other keys have not been searched yet.')
-    : notice('No name contains this', 'Try a shorter part, or a shorter prefix.');
+    : notice('No name contains this', ['Try a shorter part, or a shorter prefix. ', deleted]);
   const href = link('keys', { ...selection, from: next, search: part });
   return card(
     head,

@@ -3,6 +3,7 @@ import { h } from '../base/dom.js';
 import * as format from '../base/format.js';
 import { Failure } from '../data/api.js';
 import { leaseList, timeToLive } from '../data/calls.js';
+import { POLL_MS } from '../data/cluster.js';
 import { PAGE_ROWS } from '../data/key_level.js';
 import { listingCard } from './listing.js';
 import { link } from './route.js';
@@ -12,11 +13,17 @@ import { card, heading, keyLink, leaseLink, notice, pendingCard, table, tile } f
 /** @typedef {Awaited<ReturnType<typeof readLease>>} Lease */
 
 const KEYS_IN_A_ROW = 3;
+const MAX_KEYS_TO_REFRESH = 5000;
 
-/** Only the first names are kept, since a lease can have many keys. @param {string} id */
-async function readLease(id) {
+/**
+ * Only one page of names is kept, since a lease can have many keys.
+ * @param {string} id @param {string} from The page begins at this name.
+ */
+async function readLease(id, from = '') {
   const { keys, ...times } = await timeToLive(id, { withKeys: true });
-  return { id, ...times, keyCount: keys.length, keys: keys.sort().slice(0, PAGE_ROWS) };
+  const names = keys.filter((key) => key >= from).sort();
+  const page = { keys: names.slice(0, PAGE_ROWS), next: names.at(PAGE_ROWS), readAt: Date.now() };
+  return { id, ...times, keyCount: keys.length, ...page };
 }
 
 /** @param {Lease} lease */
@@ -38,7 +45,7 @@ export function leasesView(visit) {
     title: 'Leases',
     whenEmpty: () => notice('There are no leases', 'A key with a lease is deleted when that ends.'),
     list: leaseList,
-    read: readLease,
+    read: (id) => readLease(id),
     name: ['Lease', leaseLink],
     columns: [
       ['Keys', keysCell, 'wide.widest'],
@@ -46,15 +53,22 @@ export function leasesView(visit) {
       ['TTL', ({ granted }) => granted > 0 && format.duration(granted), 'number.extra'],
     ],
   });
-  return () => [heading('Leases', 'As they were when this page was opened'), list()];
+  const subtitle = `As they were at ${format.clock(Date.now())}`;
+  return () => [heading('Leases', subtitle), list()];
 }
 
 /** @param {Lease} lease */
 function leaseDetails(lease) {
-  const { granted, keys, keyCount } = lease;
+  const { id, granted, keys, keyCount, next, readAt } = lease;
   const all = h('a', { href: link('leases') }, 'List all leases');
-  if (lease.remaining < 0) return h('section.card', notice('This lease does not exist', all));
-  const note = keys.length < keyCount && `The first ${keys.length}`;
+  if (lease.remaining < 0)
+    return h(
+      'section.card',
+      notice('This lease does not exist', ['It has ended, or never began. ', all]),
+    );
+  const note = keyCount > MAX_KEYS_TO_REFRESH && `As they were at ${format.clock(readAt)}`;
+  const href = link('lease', { id, from: next });
+  const more = next && h('a.more', { href }, `Next ${PAGE_ROWS} rows`);
   return [
     h(
       'dl.tiles',
@@ -62,17 +76,25 @@ function leaseDetails(lease) {
       tile('TTL', format.duration(granted), 'after each renewal'),
       tile('Keys', format.number(keyCount), 'are deleted when it ends'),
     ),
-    keyCount > 0 && card({ title: 'Keys', note }, table('Keys', keys, [['Name', keyLink, 'wide']])),
+    keyCount > 0 &&
+      card({ title: 'Keys', note }, table('Keys', keys, [['Name', keyLink, 'wide']]), more),
   ];
 }
 
 /** @type {View} */
 export function leaseView(visit) {
-  const { id = '' } = visit.params;
-  const loading = visit.load(async () => {
+  const { id = '', from } = visit.params;
+  /** @type {Lease | undefined} */
+  let lease;
+  const read = async () => {
     if (!/^[\da-f]{1,16}$/i.test(id)) throw new Failure('The URL names no lease.', 'other');
-    return readLease(id);
-  });
+    const large = lease && lease.keyCount > MAX_KEYS_TO_REFRESH ? lease : undefined;
+    lease = large
+      ? { ...large, remaining: (await timeToLive(id)).remaining }
+      : await readLease(id, from);
+    return lease;
+  };
+  const loading = visit.load(read, { everyMs: POLL_MS });
   return () => [
     heading('Lease', h('code', id)),
     loading.value ? leaseDetails(loading.value) : pendingCard(loading),

@@ -9,7 +9,11 @@ import { command } from './widgets.js';
 function explanationOf(error) {
   const text = messageOf(error);
   if (text.includes('invalid user ID or password')) return 'The user or the password is wrong.';
-  return `The login failed: ${text}. It needs a quorum; etcdctl doctor can find the cause.`;
+  if (text.includes('no password user'))
+    return 'This user has no password. Run etcdctl console with its client certificate instead.';
+  const isUnserved = /leader|timed out|deadline/.test(text);
+  const advice = isUnserved ? ' It needs a quorum; etcdctl doctor can find the cause.' : '';
+  return `The login failed: ${text.replace(/\.$/, '')}.${advice}`;
 }
 
 /** @type {import('./visit.js').View} */

@@ -1,15 +1,16 @@
 // Answers: is the cluster well, and if not, which member is not?
 import { h } from '../base/dom.js';
 import * as format from '../base/format.js';
+import { isFailure } from '../data/api.js';
 import { currentSamples } from '../data/cluster.js';
-import { gravestWitness, verdictOn } from '../data/health.js';
-import { MAX_ARCHIVE_DELAY_S, QUOTA_WARNING_SHARE } from '../data/member_health.js';
-import { quantile, rate } from '../data/metrics.js';
+import { verdictOn } from '../data/health.js';
+import { quantile, rate, witnessOf } from '../data/metrics.js';
 import { doctorCard } from './doctor.js';
 import { link } from './route.js';
 import { badge, card, heading, manual, meter, table, tile } from './widgets.js';
 
 /** @import { Cluster, Member } from '../data/cluster.js' */
+/** @import { Finding } from '../data/pages.js' */
 
 const UNKNOWN = '–';
 const SAMPLES_OF_A_MINUTE = 30;
@@ -42,18 +43,21 @@ function slowestSyncs(member) {
 
 /** @param {import('../data/health.js').Verdict} verdict */
 function verdictBanner(verdict) {
-  const page = verdict.manual?.includes('#') ? '' : 'docs/emergencies/troubleshooting.md#';
   return h(
     `section.verdict.${verdict.tone}`,
     { role: 'status' },
     h('h2', verdict.title),
     h('p', verdict.text),
-    verdict.manual && manual(page + verdict.manual),
+    verdict.manual && manual(verdict.manual),
   );
 }
 
-/** The quota applies to each member, so the largest database counts. @param {Member[]} members */
-function databaseTile(members) {
+/**
+ * The quota applies to each member, so the largest database counts.
+ * @param {Member[]} members @param {Finding[]} findings
+ */
+function databaseTile(members, findings) {
+  const finding = findings.find(({ check }) => check === 'quota' || check === 'alarms');
   const [{ dbBytes, quotaBytes = 0 } = {}] = members
     .map(totalsOf)
     .sort((a, b) => (b.dbBytes ?? 0) - (a.dbBytes ?? 0));
@@ -63,7 +67,7 @@ function databaseTile(members) {
     orUnknown(dbBytes, format.bytes),
     quotaBytes > 0 && [
       `${format.percent(share)} of ${format.bytes(quotaBytes)}`,
-      meter(share, share >= QUOTA_WARNING_SHARE ? 'problem' : 'accent'),
+      meter(share, finding?.severity),
     ],
   );
 }
@@ -76,7 +80,7 @@ function archiveTile({ answering, members }) {
     return tile('Archive', 'Off', '--archive-to turns it on');
   // A member whose storage fails stops writing, but still counts how far it is behind.
   const behind = Math.max(...measured.map((totals) => totals.archiveBehindSeconds ?? 0));
-  if (behind > MAX_ARCHIVE_DELAY_S || measured.some((totals) => totals.writesArchive))
+  if (behind > 0 || measured.some((totals) => totals.writesArchive))
     return tile('Archive', format.duration(behind), 'behind the newest write');
   const seesAll = members.every((member) => member.isObserved);
   return tile(
@@ -87,8 +91,13 @@ function archiveTile({ answering, members }) {
 }
 
 /** @param {Cluster} cluster */
-function witnessTile(cluster) {
-  const witness = gravestWitness(cluster);
+function witnessTile({ answering }) {
+  const reports = answering.flatMap((member) => {
+    const witness = witnessOf(currentSamples(member).at(-1));
+    return witness ? [{ ...witness, name: member.name }] : [];
+  });
+  const inState = (/** @type {string} */ wanted) => reports.find(({ state }) => state === wanted);
+  const witness = inState('alone') ?? inState('unprotected') ?? inState('paired');
   if (!witness) return undefined;
   if (witness.state === 'paired')
     return tile('Witness', 'Paired', 'either voter can continue alone');
@@ -97,8 +106,8 @@ function witnessTile(cluster) {
   return tile('Witness', title, since, h('br'), witness.reason);
 }
 
-/** @param {Cluster} cluster */
-function tiles(cluster) {
+/** @param {Cluster} cluster @param {Finding[]} findings */
+function tiles(cluster, findings) {
   const { members, answering } = cluster;
   const chosen = cluster.choose();
   const { keys, compactRevision = 0 } = totalsOf(chosen);
@@ -115,7 +124,7 @@ function tiles(cluster) {
       `${members.filter((member) => cluster.isUp(member)).length} of ${members.length}`,
       chosen?.status && `term ${format.number(chosen.status.term)}`,
     ),
-    databaseTile(answering),
+    databaseTile(answering, findings),
     tile(
       'Keys',
       orUnknown(keys, format.number),
@@ -166,6 +175,7 @@ function nameCell(cluster, member) {
     member === cluster.leader && badge('Leader', 'accent'),
     member.isLearner && badge(isReplica(member) ? 'Replica' : 'Learner'),
     h('div.muted.small', member.error ?? url),
+    member.status && h('div.muted.small.narrow-only', versionOf(member)),
     replicaLag(member),
   ];
 }
@@ -224,17 +234,13 @@ function membersCard(cluster) {
 
 /** @type {import('./visit.js').View} */
 export function overviewView(visit) {
-  const { cluster } = visit;
-  const doctor = doctorCard(visit);
+  const { cluster, doctor } = visit;
   visit.redrawOnPoll();
-  return () => {
-    const findingsCard = doctor();
-    return [
-      heading('Overview', ['Cluster ', h('code', cluster.id)]),
-      verdictBanner(verdictOn(cluster)),
-
-      // Without an answer, the last figures would look like present ones.
-      !cluster.error && [tiles(cluster), membersCard(cluster), findingsCard],
-    ];
-  };
+  return () => [
+    heading('Overview', ['Cluster ', h('code', cluster.id)]),
+    verdictBanner(verdictOn(cluster, doctor)),
+    // Without an answer, the last figures would look like present ones.
+    !cluster.error && [tiles(cluster, doctor.report?.findings ?? []), membersCard(cluster)],
+    !isFailure(cluster.error, 'offline') && doctorCard(visit),
+  ];
 }

@@ -17,5 +17,11 @@ export function link(view, parameters = {}) {
 /** Changes the URL without opening the view again. @param {Parameters} changes */
 export function amendRoute(changes) {
   const { view, params } = currentRoute();
-  history.replaceState(null, '', link(view, { ...params, ...changes }));
+  history.replaceState(history.state, '', link(view, { ...params, ...changes }));
+}
+
+/** Opens the view of a link, even if that view is open already. @param {string} href */
+export function navigate(href) {
+  if (href === location.hash) dispatchEvent(new Event('hashchange'));
+  else location.hash = href;
 }

@@ -112,14 +112,24 @@ function partsTable(parts) {
 
 /** @type {import('./visit.js').View} */
 export function spaceView(visit) {
-  const {
-    cluster,
-    params: { prefix = '' },
-  } = visit;
+  const { cluster } = visit;
+  const { member: wanted, prefix = '' } = visit.params;
   // All members have the same keys, but only etcd++ has the page.
-  const capable = cluster.answering.find(({ status }) => status?.etcdppVersion);
-  const member = cluster.choose(visit.params.member ?? capable?.id)?.id;
-  const loading = visit.load(() => readParts(member, prefix), { everyMs: REFRESH_MS });
+  const source = () => {
+    const capable = cluster.answering.filter(({ status }) => status?.etcdppVersion);
+    return (cluster.answering.find(({ id }) => id === wanted) ?? capable[0] ?? cluster.choose())
+      ?.id;
+  };
+  let member = source();
+  const load = () => visit.load(() => readParts(member, prefix));
+  let loading = load();
+  let loadedAt = Date.now();
+  visit.onPoll = () => {
+    if (member === source() && Date.now() - loadedAt < REFRESH_MS) return;
+    const { value } = loading;
+    [member, loadedAt] = [source(), Date.now()];
+    loading = Object.assign(load(), { value }); // The map stays while the next one loads.
+  };
   /** @param {Part[]} parts */
   const draw = (parts) =>
     parts.length === 0

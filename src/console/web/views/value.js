@@ -2,7 +2,7 @@
 import { h } from '../base/dom.js';
 import * as format from '../base/format.js';
 import { tokens } from '../base/json.js';
-import { lineDiff, MAX_DIFFERING_LINES } from '../base/line_diff.js';
+import { lineDiff } from '../base/line_diff.js';
 import { versionBefore } from '../data/key_history.js';
 import { readValue } from '../data/value.js';
 import { button, card, notice, toggle, whenLoaded } from './widgets.js';
@@ -54,12 +54,7 @@ function changes({ kv, reading, earlier }) {
   if (before === after)
     return notice('No changes', `Both versions are equal in the format ${name}.`);
   const lines = lineDiff(before, after);
-  if (!lines) {
-    return notice(
-      'Too many changes',
-      `They span more than ${format.number(MAX_DIFFERING_LINES)} lines. Use diff instead.`,
-    );
-  }
+  if (!lines) return notice('Too many changes', 'Save both versions, and use diff instead.');
   return listing(
     CHANGES,
     lines.map(({ kind, text }) => h(`div.line.${kind}`, `${SIGNS[kind]} ${text}`)),

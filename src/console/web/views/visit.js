@@ -1,6 +1,7 @@
 // A visit is the life of one view, from its link until the next one. The view loads data through
 // it, and returns a function that draws the whole view from that data.
 import { patch } from '../base/dom.js';
+import { scrollToPlace } from './scrolling.js';
 
 /** @import { Content } from '../base/dom.js' */
 /** @import { Cluster } from '../data/cluster.js' */
@@ -43,12 +44,13 @@ export class Visit {
 
   /**
    * @param {View} view
-   * @param {{ cluster: Cluster, params: Record<string, string | undefined>, root: HTMLElement,
-   *   poll: () => Promise<void> }} dependencies
+   * @param {{ cluster: Cluster, doctor: import('../data/health.js').Doctor, root: HTMLElement,
+   *   params: Record<string, string | undefined>, poll: () => Promise<void> }} dependencies
    */
-  constructor(view, { cluster, params, root, poll }) {
+  constructor(view, { cluster, doctor, params, root, poll }) {
     this.view = view;
     this.cluster = cluster;
+    this.doctor = doctor;
     this.params = params;
     this.poll = poll;
     this.#root = root;
@@ -58,7 +60,9 @@ export class Visit {
   }
 
   redraw() {
-    if (!this.#isOver) patch(this.#root, this.#draw());
+    if (this.#isOver) return;
+    patch(this.#root, this.#draw());
+    scrollToPlace();
   }
 
   redrawOnPoll() {

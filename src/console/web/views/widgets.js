@@ -2,7 +2,7 @@
 import { NO_END, prefixEnd, shown } from '../base/bytes.js';
 import { h } from '../base/dom.js';
 import { Failure, messageOf } from '../data/api.js';
-import { link } from './route.js';
+import { currentRoute, link } from './route.js';
 
 /** @import { Content } from '../base/dom.js' */
 /** @import { Cluster } from '../data/cluster.js' */
@@ -13,7 +13,7 @@ const ADVICE = {
   login: 'Log in again, or start etcdctl console with --user.',
   secret: 'A new tab also works while another tab of this console is open.',
   denied: 'This needs a user with more rights, such as the role root.',
-  compacted: 'The history no longer reaches back so far. Open the newest revision instead.',
+  compacted: 'The history no longer reaches back so far. ',
   learner: 'Open the console of a voting member, or promote this one.',
   missing: "Only etcd++ records this. Go's etcd has no data for this view.",
   offline: 'Start it again, and reload the page.',
@@ -26,6 +26,12 @@ const ADVICE = {
  */
 export const notice = (title, advice) => h('div.notice', h('strong', title), h('p', advice));
 
+function newestLink() {
+  const { view, params } = currentRoute();
+  const href = link(view, { ...params, revision: undefined, at: undefined });
+  return h('a', { href }, 'Open the newest revision');
+}
+
 /** @param {unknown} error */
 export function failure(error) {
   const kind = error instanceof Failure ? error.kind : 'other';
@@ -34,7 +40,7 @@ export function failure(error) {
     'div.notice.failure',
     { role: 'alert' },
     h('strong', messageOf(error)),
-    h('p', ADVICE[kind]),
+    h('p', ADVICE[kind], kind === 'compacted' && newestLink()),
   );
 }
 
@@ -165,6 +171,9 @@ export function breadcrumbs(path, linkTo) {
 
 /** @param {string} key */
 export const keyLink = (key) => h('a.key', { href: link('key', { key }) }, shown(key));
+
+/** Lists have only the keys that exist. @param {string} key */
+export const deletedKeyHint = (key) => ['If the key was deleted, open ', keyLink(key), '.'];
 
 /** @param {string} prefix */
 export const prefixLink = (prefix) =>
