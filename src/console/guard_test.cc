@@ -90,7 +90,7 @@ TEST(Guard, PassesOnOnlyKnownParameters) {
   rpc::HttpRequest request;
   request.query = "list=follow&member=1&key=%0d%0a%26&key=second";
   EXPECT_EQ(allowed_page("deleted", request)->target(),
-            "/debug/requests?list=deleted&key=%0d%0a%26");
+            "/debug/requests?list=deleted&key=%0D%0A%26");
   EXPECT_EQ(allowed_page("metrics", {})->target(), "/metrics");
   for (const char* name : {"follow", "debug/vars", "../v3/kv/put", ""})
     EXPECT_FALSE(allowed_page(name, request)) << name;
