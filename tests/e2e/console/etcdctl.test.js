@@ -77,7 +77,7 @@ browserTest(
     await show(page, 'activity');
     await see(page, "etcd-3 runs Go's etcd");
     await show(page, 'key?key=/app/a/b');
-    assert.match((await rowsOf(page, 'Deletions'))[0][0], /^root@127/);
+    assert.match((await rowsOf(page, 'Changed by'))[0][0], /^root@127/);
 
     const alice = await visit(await rig.etcdctlConsole(members, ...client('alice')));
     await show(alice, 'keys');

@@ -98,7 +98,7 @@ browserTest('stops a search on request, and when its view is left', async ({ rig
   }
 });
 
-browserTest('shows the history of a key, and who deleted it', async ({ rig, visit }) => {
+browserTest('shows the history of a key, and who changed it', async ({ rig, visit }) => {
   const member = await rig.member();
   const client = rig.connect(member, '127.0.0.7');
   await client.call('Lease/LeaseGrant', [1, 600], [2, 0xabc]);
@@ -127,7 +127,10 @@ browserTest('shows the history of a key, and who deleted it', async ({ rig, visi
   await client.call('KV/DeleteRange', [1, '/k']);
   await show(page, 'key?key=/k');
   await see(page, 'This key does not exist');
-  assert.match((await rowsOf(page, 'Deletions'))[0][0], /^127\.0\.0\.7DeleteRange/);
+  const [deletion, lastPut] = await rowsOf(page, 'Changed by');
+  assert.match(deletion[0], /^127\.0\.0\.7DeleteRange/);
+  assert.match(lastPut.join(), /^127\.0\.0\.7Put.*After$/);
+  await see(page, 'lists older changes');
   await page.getByRole('link', { name: 'Before' }).click();
   await see(page, '"size"');
   await settled(page);

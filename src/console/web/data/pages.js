@@ -16,7 +16,7 @@ import { get, POLL } from './api.js';
  *   operations?: { type: string, key?: string, range_end?: string }[], lease?: string,
  *   subject?: string, revision?: number, deleted?: number, deleted_keys?: string[],
  *   took_us: number, turn_us: number, raft_us: number, queue_us: number,
- *   work_us: number }} RequestRecord
+ *   work_us: number, key_unconfirmed?: boolean }} RequestRecord
  * @typedef {{ severity: 'problem' | 'warning' | 'advice', check: string, text: string,
  *   only_if?: string, commands?: string[], manual?: string }} Finding
  * @typedef {{ findings: Finding[], passed: string[], skipped: { check: string, reason: string }[],
@@ -50,7 +50,7 @@ export const readClients = async (member) => JSON.parse(await get('page/clients'
 export const readWatches = async (member) => JSON.parse(await get('page/watches', { member }));
 
 /**
- * @param {'slow' | 'deleted'} list @param {string} member @param {Bytes} [key]
+ * @param {'slow' | 'changed' | 'deleted'} list @param {string} member @param {Bytes} [key]
  * @returns {Promise<{ since: string, records: RequestRecord[] }>}
  */
 export async function readRequests(list, member, key) {

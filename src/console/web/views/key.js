@@ -1,4 +1,4 @@
-// Answers: what does a key hold, what did it hold before, and who deleted it?
+// Answers: what does a key hold, what did it hold before, and who changed it?
 import { h } from '../base/dom.js';
 import * as format from '../base/format.js';
 import { shellLine } from '../base/shell.js';
@@ -6,7 +6,7 @@ import { Failure, messageOf } from '../data/api.js';
 import { range, timeToLive } from '../data/calls.js';
 import { POLL_MS } from '../data/cluster.js';
 import { lastDeletion } from '../data/key_history.js';
-import { deletionsCard } from './key_deletions.js';
+import { changesCard } from './key_changes.js';
 import { versionsCard } from './key_versions.js';
 import { amendRoute, link } from './route.js';
 import { readVersion, valueCard } from './value.js';
@@ -57,8 +57,8 @@ async function readWhole({ key, readAt }) {
   return (await range({ key, revision: readAt })).kvs[0];
 }
 
-/** @param {Visit} visit @param {KeyValue} newest @param {() => Content} deletions */
-function existingKey(visit, newest, deletions) {
+/** @param {Visit} visit @param {KeyValue} newest @param {() => Content} changes */
+function existingKey(visit, newest, changes) {
   /** @type {Choices} */
   const choices = { tab: visit.params.tab };
   let selected = newest;
@@ -91,7 +91,7 @@ function existingKey(visit, newest, deletions) {
   return () => {
     const line = shellLine('etcdctl', 'get', `--rev=${selected.readAt}`, '--', selected.key);
     const value = h('div', valueCard(version, choices, choose), command(line));
-    const aside = h('div', versions(selected), deletions());
+    const aside = h('div', versions(selected), changes());
     return [facts(selected, lease.value), h('div.with-aside', value, aside)];
   };
 }
@@ -109,14 +109,14 @@ function pastOf(key, { deletedAt, since }) {
   ];
 }
 
-/** @param {Visit} visit @param {string} key @param {() => Content} deletions */
-function missingKey(visit, key, deletions) {
+/** @param {Visit} visit @param {string} key @param {() => Content} changes */
+function missingKey(visit, key, changes) {
   const deletion = visit.load(() => lastDeletion(key));
   const title = visit.params.revision ? 'This key did not exist then' : 'This key does not exist';
   return () => {
     const advice = h('a', { href: link('keys', { prefix: key }) }, 'List keys that begin with it');
     const past = whenLoaded(deletion, (found) => h('p.notice.past', pastOf(key, found)));
-    return h('div.with-aside', h('section.card', notice(title, advice), past), deletions());
+    return h('div.with-aside', h('section.card', notice(title, advice), past), changes());
   };
 }
 
@@ -149,8 +149,8 @@ export function keyView(visit) {
   const loading = visit.load(async () => {
     if (!key) throw new Failure('The URL names no key.', 'other');
     const [kv] = (await range({ key, revision })).kvs;
-    const deletions = deletionsCard(visit, key);
-    const body = kv ? existingKey(visit, kv, deletions) : missingKey(visit, key, deletions);
+    const changes = changesCard(visit, key);
+    const body = kv ? existingKey(visit, kv, changes) : missingKey(visit, key, changes);
     const hint = revision ? undefined : changeHint(visit, key, kv);
     return () => [h('div', hint?.()), body()];
   });
