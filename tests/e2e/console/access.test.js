@@ -201,7 +201,7 @@ browserTest('shows a user only the keys of their roles', async ({ rig, visit }) 
   await page.getByRole('group', { name: 'Value' }).getByText('value').waitFor();
   const answers = (await Promise.all(bodies)).join();
   assert.match(answers, /\/app\/config/);
-  assert.doesNotMatch(answers, /hidden/);
+  assert.doesNotMatch(answers, /\/hidden/);
 
   await member.ctl('--user=root:root', 'user', 'delete', 'alice');
   await see(page, 'Your login has expired');

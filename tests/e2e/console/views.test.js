@@ -229,8 +229,12 @@ browserTest('shows a replica with its lag', async ({ rig, visit }) => {
 });
 
 browserTest('reports an archive that cannot be written', async ({ rig, visit }) => {
+  // A member without data would wait for its archive, so the first start has none.
+  const first = await rig.member();
+  await first.stop();
   fs.writeFileSync(`${rig.folder}/archive`, 'This is not a folder.');
-  const member = await rig.member(`--archive-to=${rig.folder}/archive`);
+  const flags = [`--archive-to=${rig.folder}/archive`];
+  const [member] = await rig.cluster([{ url: first.url, flags }]);
   await member.ctl('put', 'a', 'b');
   const page = await visit(member);
   await see(page, 'etcd-1 has stored nothing restorable in the archive');
