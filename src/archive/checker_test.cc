@@ -120,10 +120,11 @@ class Kept : public ::testing::Test {
   base::CrashFs disk_;
   FolderStore folder_{
       disk_, "/archive", [this](const std::string& path) {
-        return changed_.try_emplace(path, clock_.wall_ns() / 1'000'000).first->second;
+        return changed_.try_emplace(path, clock_.wall_ms() - storage_lag_ms_).first->second;
       }};
   testing::TroubledStore store_{folder_};
   std::map<std::string, std::int64_t> changed_;
+  std::int64_t storage_lag_ms_ = 0;
   ArchivedReplica member_{store_, clock_, 1};
   base::Rng rng_{1};
   base::KeptLog log_;
@@ -259,6 +260,13 @@ TEST_F(Kept, ChecksBasesThatComeMoreOftenThanItLooks) {
   const std::vector<Base>& bases = chains.at(0).bases;
   EXPECT_GE(std::ranges::count_if(bases, &Base::is_checked), 4);
   EXPECT_LT(bases.size(), 15u) << "older ones are removed";
+}
+
+TEST_F(Kept, ExpiresByTheClockOfTheStorageAfterACheck) {
+  storage_lag_ms_ = 86'400'000;
+  make_keeper({.age_ms = 3'600'000, .bases = 1, .needs_check = true});
+  run_for_seconds(200);  // This makes four bases.
+  EXPECT_GE(catalog().at(0).bases.size(), 3U);
 }
 
 TEST_F(Kept, DropsTheCopyForAChainThatItHasLeft) {

@@ -232,6 +232,8 @@ void Keeper::tidy() {
   if (!found) return;
   if (found->own && checks) {
     const auto own = std::make_shared<History>(*found->own);
+    const Base* last = newest_base(*own, [](const Base& one) { return one.is_checked; });
+    if (last != nullptr) metrics_.checked_time.set(static_cast<double>(last->stored_ms) / 1e3);
     checks_.begin_round(*own);
     // A busy cluster with a small db makes several bases in the time between two calls.
     while (check_next(*own) && clock_.monotonic_ns() < tidy_ns_) {
@@ -333,8 +335,6 @@ Status Keeper::remove_expired(const std::vector<std::string>& names, const Keep&
 
 // Where a base does not pass, the next one shows whether the archive is good from there on.
 bool Keeper::check_next(History& history) {
-  const Base* last = newest_base(history, [](const Base& one) { return one.is_checked; });
-  if (last != nullptr) metrics_.checked_time.set(static_cast<double>(last->stored_ms) / 1e3);
   const Base* const next = checks_.next(history);
   if (next == nullptr) return false;
   Base& base = *std::ranges::find(history.bases, next->folder, &Base::folder);
@@ -371,8 +371,8 @@ bool Keeper::check_next(History& history) {
   base.is_checked = hash->has_value();
   if (!base.is_checked || is_log_damaged) return true;
   log_.info("archive checked by restoring", {{"folder", base.folder}, {"revision", base.revision}});
-  base.stored_ms = now_ms();
-  metrics_.checked_time.set(static_cast<double>(base.stored_ms) / 1e3);
+  base.stored_ms = last_stored_ms(history);  // Retention must see only the storage's clock.
+  metrics_.checked_time.set(static_cast<double>(now_ms()) / 1e3);
   return true;
 }
 
