@@ -160,6 +160,7 @@ def test_monitors_two_clusters_of_one_job(cluster: Cluster, ours: Path) -> None:
 
 
 @pytest.mark.usefixtures("prometheus")
+@pytest.mark.cluster(restarts=False)
 @pytest.mark.parametrize("fault", ["paused", "killed", "cut off"])
 def test_agrees_with_the_doctor_and_both_consoles(cluster: Cluster, ours: Path, fault: str) -> None:
     """The victim leads, and is the first endpoint."""
@@ -169,7 +170,6 @@ def test_agrees_with_the_doctor_and_both_consoles(cluster: Cluster, ours: Path, 
     scrape(cluster, prod=hosts)
     sh = Shell(others[0])
     sh.host.variables["ETCDCTL_ENDPOINTS"] = ",".join(host.client_url for host in hosts)
-    sh.host.variables["ETCDCTL_INSECURE_SKIP_TLS_VERIFY"] = "true"
 
     def problems(line: str) -> list[str]:
         outcome = sh.attempt(line)
@@ -189,7 +189,7 @@ def test_agrees_with_the_doctor_and_both_consoles(cluster: Cluster, ours: Path, 
     with sh.background("etcdctl console --port 9000") as job:
         job.wait_for("/console/#")
         (secret,) = re.findall(r"/console/#secret=(\S+)", job.output())
-        read = f"curl -sk -H 'X-Etcd-Console: {secret}' {{}}/console/api/doctor".format
+        read = f"curl -s -H 'X-Etcd-Console: {secret}' {{}}/console/api/doctor".format
         judges = ["etcdctl doctor -w json", read("http://127.0.0.1:9000")]
         judges += [read(host.client_url) for host in others]
 
