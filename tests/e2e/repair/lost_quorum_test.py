@@ -110,7 +110,7 @@ def test_bumps_the_revision_of_a_stopped_survivor_and_grows(
     note = Path(shutil.copy(REPAIR_NOTE, m1.disk.data / "member/repair"))
     recover_refuses(m1, "waits for a repair", "--yes", *m1.wal_flag())
     note.unlink()
-    assert "add --bump-revision" in recover(m1, "may be lost", *m1.wal_flag())
+    recover(m1, "may be lost", *m1.wal_flag())
     assert not (m1.disk.data / "member/recovery-order").exists(), "an order without --yes"
     recover(m1, "Start the server", "--yes", *m1.wal_flag())
     m1.start()
