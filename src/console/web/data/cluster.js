@@ -1,6 +1,6 @@
 // What the page knows of the cluster: its members, their status, and 15 minutes of their metrics.
 import { fromText } from '../base/bytes.js';
-import { get, messageOf, POLL, session } from './api.js';
+import { get, isFailure, messageOf, POLL, session } from './api.js';
 import { memberList, status } from './calls.js';
 import { parseSample } from './metrics.js';
 import { readHost } from './pages.js';
@@ -159,7 +159,9 @@ export async function readFromAll(cluster, read) {
       return;
     }
     errors.push(outcome.reason);
-    const isGo = member.status && !member.status.etcdppVersion;
+    const isGo = member.status
+      ? !member.status.etcdppVersion
+      : isFailure(outcome.reason, 'missing');
     gaps.push(
       isGo
         ? `${member.name} runs Go's etcd, which does not record this.`

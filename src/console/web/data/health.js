@@ -102,7 +102,7 @@ export function verdictOn(cluster, { report, error, isOutdated }) {
   const finding = report?.findings.at(0);
   if (report && finding && finding.severity !== 'advice') {
     const { severity: tone, text, manual } = finding;
-    const age = isOutdated ? ` That was at ${timeOf(report)}; the doctor is looking again.` : '';
+    const age = isOutdated ? ` (Found at ${timeOf(report)}; examining again.)` : '';
     return { tone, title: tone === 'problem' ? 'Problem' : 'Warning', text: text + age, manual };
   }
   if (cluster.error) return { tone: 'problem', title: 'No answer', text: messageOf(cluster.error) };

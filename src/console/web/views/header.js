@@ -32,10 +32,12 @@ export function documentTitle() {
 }
 
 /** @param {Cluster} cluster */
-const staleNote = ({ error, polledAt }) =>
-  Boolean(error) &&
-  polledAt > 0 &&
-  h('p.stale', `No answer since ${format.clock(polledAt)}. This page may be out of date.`);
+function staleNote(cluster) {
+  if (!cluster.error || cluster.polledAt === 0) return undefined;
+  const cause = isFailure(cluster.error, 'offline') && `${cluster.explainSilence()} `;
+  const since = format.clock(cluster.polledAt);
+  return h('p.stale', cause, `No answer since ${since}. This page may be out of date.`);
+}
 
 /** @param {Cluster} cluster @param {import('../data/health.js').Doctor} doctor */
 export function header(cluster, doctor) {
