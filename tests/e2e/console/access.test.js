@@ -199,6 +199,7 @@ browserTest('shows a user only the keys of their roles', async ({ rig, visit }) 
   await page.getByRole('link', { name: '/app/*' }).click();
   await page.getByRole('link', { name: 'config' }).click();
   await page.getByRole('group', { name: 'Value' }).getByText('value').waitFor();
+  page.removeAllListeners('requestfinished');
   const answers = (await Promise.all(bodies)).join();
   assert.match(answers, /\/app\/config/);
   assert.doesNotMatch(answers, /\/hidden/);

@@ -91,7 +91,8 @@ def test_gives_the_metrics_only_to_root(cluster: Cluster, ours: Path) -> None:
     url = f"http://{address(1)}:{HTTP_PORT}"
     token = json.loads(sh.attempt(f"curl -s {url}/v3/auth/authenticate -d '{login}'").stdout)["token"]
     assert "disk" not in skipped_checks(sh, f"--auth-jwt-token {token}")
-    assert "disk" not in skipped_checks(sh, f"--endpoints {url} --command-timeout 2s")
+    # Over HTTP alone, the doctor cannot make the member write, and so cannot measure its disk.
+    assert "descriptors" not in skipped_checks(sh, f"--endpoints {url} --command-timeout 2s")
 
 
 def test_says_where_gos_etcd_has_its_metrics(cluster: Cluster, theirs: Path) -> None:
