@@ -54,7 +54,9 @@ class DisjointGroups {
   // Returns the group that contains `key`, or null.
   const PrefixSpan* find(std::string_view key) const {
     auto at = spans_.upper_bound(key);
-    return at != spans_.begin() && key.starts_with((--at)->first) ? &at->second : nullptr;
+    if (at == spans_.begin()) return nullptr;
+    --at;
+    return key.starts_with(at->first) ? &at->second : nullptr;
   }
   // Returns the longest start that `key` has in common with the prefix of a group.
   std::size_t shared_bytes(std::string_view key) const {

@@ -14,7 +14,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     std::vector<etcd::ctl::MemberPage> pages = {
         {.name = "m", .body = std::string(reinterpret_cast<const char*>(data), size)}};
     const auto rows = merge_rows(list, pages, 20);
-    const std::string text = client_table(list, rows) + missing_members(pages);
+    const std::string text = client_table(list, rows) + etcd::ctl::missing_members(pages);
     CHECK(std::ranges::none_of(text, [](unsigned char c) { return c < ' ' && c != '\n'; }));
   }
   return 0;

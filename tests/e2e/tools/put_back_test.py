@@ -107,7 +107,7 @@ def test_says_what_it_cannot_find_or_check(cluster: Cluster, ours: Path) -> None
     sh("etcdctl put /app/a k8s:enc:aescbc; etcdctl snapshot save old.db; etcdctl del --prefix /")
     for selection in ("/app/ --at 4", "'/app/*' --at 3", "--namespace taem --from old.db"):
         assert sh.exits(7, f"etcdutl put-back {selection}", "no key matches").stdout == ""
-    sh.exits(1, "etcdutl put-back /app/ --at 4", "revision 4 itself deleted keys")
+    sh.exits(7, "etcdutl put-back /app/ --at 4", "revision 4 itself deleted keys")
     sh.exits(0, "etcdutl put-back /app/ app/ --at 3", "Warning: no key matches app/")
     sh.exits(0, "etcdutl put-back /kubernetes.io --namespace team --at 3", "missing now: 1,")
     for flag in ("--from", "--archive", "--namespace", "--settings-from"):
