@@ -70,6 +70,12 @@ bool parses_whole(std::string_view text, const std::string& format, Parts&... pa
   return stream >> chrono::parse(format, parts...) && stream.rdbuf()->in_avail() <= 0;
 }
 
+// The library takes "+0160" for two hours.
+bool has_valid_minutes(std::string_view offset) {
+  const std::size_t tens = offset.substr(0, 4).ends_with(':') ? 4 : 3;
+  return offset.size() <= tens || offset[tens] < '6' || offset[tens] > '9';
+}
+
 std::optional<Reading> read_as(std::string_view text, const std::string& format) {
   chrono::local_time<chrono::milliseconds> clock;
   chrono::minutes offset{0};
@@ -83,6 +89,8 @@ std::optional<Reading> read_as(std::string_view text, const std::string& format)
       weekday != chrono::weekday(chrono::floor<chrono::days>(clock)))
     return std::nullopt;
   const bool has_offset = format.contains('z');
+  if (has_offset && !has_valid_minutes(text.substr(std::min(text.find_last_of("+-"), text.size()))))
+    return std::nullopt;
   return Reading{WallTime(clock.time_since_epoch()),
                  has_offset ? std::optional(offset) : std::nullopt, std::move(zone)};
 }
