@@ -115,7 +115,7 @@ func errorLines(stderr string) string {
 
 var (
 	// Of Go's lines only those of the tool count, not those of the database and of raft.
-	toolCaller = regexp.MustCompile(`^(snapshot|membership|schema|etcdutl|utl|restore|backend/backend)\b`)
+	toolCaller = regexp.MustCompile(`^(snapshot|membership|schema|etcdutl|utl|files|restore|backend/backend)\b`)
 	// What no two runs have in common; and another program's copy of a database has other sizes.
 	varying = regexp.MustCompile(`"(took|current-db-size[a-z-]*)": ("[^"]*"|-?\d+)`)
 )

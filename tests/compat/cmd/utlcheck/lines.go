@@ -15,14 +15,14 @@ const (
 	once      = "Go's prints the error twice, ours once"
 	harmless  = "Go's panics"
 	undone    = "Go's leaves half a folder behind"
-	unknown   = "an unknown command is an error"
+	unknown   = "an unknown command or argument is an error"
 	product   = "ours adds the version of etcd++"
 	reference = "ours prints a help text of its own words"
 )
 
 var commandLines = parseLines(`
 version | ` + product + `
-version extra | ours refuses an argument that it would ignore
+version extra | ` + unknown + `
 snapshot | ` + reference + `
 snapshot bogus | ` + unknown + `
 bogus | ` + once + `
