@@ -52,6 +52,8 @@ export async function open(browser, rig, site, options = {}) {
   page.on('pageerror', (error) => page.faults.push(error.stack));
   page.on('dialog', (dialog) => page.faults.push(`a dialog: ${dialog.message()}`));
   page.on('console', (line) => {
+    // No script fetches the tab's icon, but Chromium at times reports its own load as a connection.
+    if (line.text().startsWith(`Connecting to '${site.console}icon.svg'`)) return;
     if (/Content Security Policy|Trusted/.test(line.text())) page.faults.push(line.text());
   });
   page.on('request', (request) => {
