@@ -84,7 +84,7 @@ TEST_F(ClusterTest, RenewsAnExpiredToken) {
   EXPECT_EQ(tokens_, (Tokens{"t1", "t2"}));
   valid_token_ = "other";
   login_error_ = "the user is gone";
-  EXPECT_EQ(read("/debug"), "the user is gone");
+  EXPECT_EQ(read("/debug"), "rpc error: code = FailedPrecondition desc = the user is gone");
 }
 
 TEST_F(ClusterTest, DoesNotLogInAgainForAUserWithoutThePermission) {
