@@ -107,7 +107,8 @@ Answer<client::Client*> Cluster::client_at(const std::string& endpoint) {
   return known.get();
 }
 
-// Go's learners let nobody log in, but the older ones give their status to anybody.
+// A learner of Go's etcd refuses logins. Older releases need none for Status, so it is asked again
+// without one.
 void Cluster::ask(const std::shared_ptr<Round>& round, const std::string& endpoint,
                   base::Duration timeout) {
   const auto opened = client_at(endpoint);
@@ -138,8 +139,7 @@ const std::vector<MemberSample>& Cluster::sample(base::Duration timeout) {
     MemberSample& sample = round->samples.emplace_back(
         MemberSample{member.ID, member.name.empty() ? member.clientURLs[0] : member.name});
     for (const std::string& url : member.clientURLs) {
-      cli::Outcome usable = connector_.check_advertised(url);
-      if (const auto opened = client_at(url); usable && !opened) usable = fail(opened.error());
+      const auto usable = connector_.check_advertised(url).and_then([&] { return client_at(url); });
       if (usable) round->advertised[url].insert(member.ID);
       if (!usable) sample.error = usable.error().text;
     }

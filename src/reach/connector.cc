@@ -19,7 +19,7 @@ namespace etcd::reach {
 namespace {
 
 // Servers close connections that ping more often.
-constexpr base::Duration kLeastKeepalive = std::chrono::seconds(10);
+constexpr base::Duration kMinKeepalive = std::chrono::seconds(10);
 
 cli::Outcome check_given(bool is_given, const std::string& value, std::string_view flag) {
   if (!is_given || !value.empty()) return {};
@@ -150,7 +150,7 @@ client::Options Connector::client_options(std::vector<std::string> endpoints) co
   if (flags_.has_dial_timeout || usual_wait() < flags_.command_timeout)
     options.connect_timeout = connect_timeout();
   options.patience = std::max(connect_timeout(), usual_wait());
-  options.keepalive_time = std::max(flags_.keepalive_time, kLeastKeepalive);
+  options.keepalive_time = std::max(flags_.keepalive_time, kMinKeepalive);
   options.keepalive_timeout = flags_.keepalive_timeout;
   if (flags_.max_request_bytes > 0)
     options.max_request_bytes = static_cast<std::size_t>(flags_.max_request_bytes);

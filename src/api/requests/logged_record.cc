@@ -1,6 +1,9 @@
 #include "api/requests/logged_record.h"
 
+#include <utf8.h>
+
 #include <algorithm>
+#include <iterator>
 #include <vector>
 
 #include "base/json_reader.h"
@@ -9,12 +12,6 @@
 namespace etcd::api {
 
 namespace {
-
-void append_utf8(std::string& out, std::uint32_t code) {
-  const int more = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-  out += static_cast<char>((more == 0 ? 0 : 0xff80U >> more) | code >> (6 * more));
-  for (int i = more - 1; i >= 0; --i) out += static_cast<char>(0x80 | (code >> (6 * i) & 0x3f));
-}
 
 // Reverses base::escaped_text(), and drops the mark of a truncated key.
 std::string logged_bytes(std::string_view text) {
@@ -31,7 +28,7 @@ std::string logged_bytes(std::string_view text) {
     const auto code = base::whole_number<std::uint32_t>(text.substr(i + 1, digits), 16).value_or(0);
     i += digits;
     if (digits > 2) {
-      append_utf8(bytes, code);
+      utf8::unchecked::append(code, std::back_inserter(bytes));
     } else if (digits == 2) {
       bytes += static_cast<char>(code);
     } else {
