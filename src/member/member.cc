@@ -75,7 +75,8 @@ void Member::end(End why) {
 
 Status Member::check_data_directory() {
   const datadir::Paths paths = paths_of(config_);
-  if (files_.exists(paths.restore_marker()) && !datadir::Staging::can_resume(files_, paths))
+  // exists() is also true if the directory may not be entered, which has its own message.
+  if (files_.file_size(paths.restore_marker()) && !datadir::Staging::can_resume(files_, paths))
     return fail(datadir::broken_restore_error(paths));
   return explain_read_only(inspect_data_dir(config_, files_, logger_), paths);
 }

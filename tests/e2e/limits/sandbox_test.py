@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import shutil
 import time
 from pathlib import Path
 
@@ -12,9 +13,11 @@ from harness.cluster import Cluster
 from harness.disk import LoopDisk
 from harness.page_cache import page_out
 from harness.shell import Shell
+from harness.system import as_user
 
 pytestmark = pytest.mark.cluster(restarts=False)
 
+NOBODY = 65534
 OPTIONAL = ["fadvise64", "getrusage", "memfd_create", "mincore", "setpriority", "sync_file_range"]
 REFUSED = "the sandbox refuses an optional system call"
 IMPORT = """seq -f '{"key":"k%g","value":"'$(printf %04000d 0)'"}' 1000 | etcdctl import"""
@@ -67,3 +70,13 @@ def test_names_the_remedy_for_a_read_only_directory(cluster: Cluster, ours: Path
     host.wrapper = ["unshare", "--mount", "sh", "-c", protect]
     host.start()
     host.exits_with("ReadWritePaths=")
+
+
+def test_names_the_cause_if_it_may_not_enter_its_directory(cluster: Cluster, ours: Path) -> None:
+    cluster.work.chmod(0o755)
+    host = cluster.new_host(Path(shutil.copy(ours, cluster.work)))
+    host.data_dir.mkdir(exist_ok=True)
+    host.data_dir.chmod(0o700)
+    host.wrapper = as_user(NOBODY)
+    host.start()
+    host.exits_with("permission denied")
