@@ -1,9 +1,5 @@
 add_custom_target(benchmarks)
-if(ETCD_FUZZ)
-  set(CMAKE_OPTIMIZE_DEPENDENCIES ON)  # An object does not wait for the libraries of its program.
-  add_custom_target(fuzzers)
-  add_custom_target(fuzz_objects)  # the targets' own code, which compiles without the product
-endif()
+add_custom_target(fuzzers)  # Without ETCD_FUZZ, it only shows that their files compile.
 
 # etcd_module(name LIBRARIES target... TEST_DEPS target...)
 #   One room of src/ as a static library `etcd_<name>`: every .cc in the folder that is not *_test, *_fuzz, *_bench or main.
@@ -47,13 +43,16 @@ function(etcd_module name)
   foreach(file ${fuzzers})
     get_filename_component(program ${file} NAME_WE)
     if(ETCD_FUZZ)
-      add_library(${name}_${program}_object OBJECT ${file})
-      target_link_libraries(${name}_${program}_object PUBLIC etcd_${name} ${ARG_TEST_DEPS})
-      add_dependencies(fuzz_objects ${name}_${program}_object)
-      add_executable(${name}_${program})
-      target_link_libraries(${name}_${program} PRIVATE ${name}_${program}_object -fsanitize=fuzzer)
-      add_dependencies(fuzzers ${name}_${program})
+      add_executable(${name}_${program} ${file})
+      target_link_options(${name}_${program} PRIVATE -fsanitize=fuzzer)
+    else()
+      add_library(${name}_${program} OBJECT EXCLUDE_FROM_ALL ${file})
+      target_link_libraries(${name}_${program} PRIVATE GTest::gtest)  # for the tests' precompiled file
+      target_compile_options(${name}_${program} PRIVATE -O0 -w)
+      etcd_precompile(${name}_${program} tests)
     endif()
+    target_link_libraries(${name}_${program} PRIVATE etcd_${name} ${ARG_TEST_DEPS})
+    add_dependencies(fuzzers ${name}_${program})
   endforeach()
   foreach(file ${benches})
     get_filename_component(program ${file} NAME_WE)

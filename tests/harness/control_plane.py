@@ -40,14 +40,23 @@ class ControlPlane:
         Path("tokens").write_text("admin,admin,1,system:masters\n")
         self._start(f"""{programs}/etcd --data-dir control --listen-client-urls {STORE}
             --advertise-client-urls {STORE} --listen-peer-urls http://127.0.0.1:12380 {etcd_flags}""")
-        self._start(f"""kube-apiserver --etcd-servers {STORE} --bind-address 127.0.0.1
+        self.api_server = self._start_api_server(api_flags)
+        self.write_kubeconfig(Path("kubeconfig"), "default")
+
+    def restart_api_server(self, flags: str) -> None:
+        self.api_server.kill()
+        self.api_server.wait()
+        self.api_server = self._start_api_server(flags)
+
+    def _start_api_server(self, flags: str) -> subprocess.Popen[bytes]:
+        server = self._start(f"""kube-apiserver --etcd-servers {STORE} --bind-address 127.0.0.1
             --advertise-address 127.0.0.1 --endpoint-reconciler-type none --token-auth-file tokens
             --tls-cert-file api.crt --tls-private-key-file api.key
             --service-cluster-ip-range 192.0.2.0/24 --service-account-key-file api.crt
             --service-account-signing-key-file api.key --service-account-issuer {SERVER}
-            {api_flags}""")
+            {flags}""")
         wait_for("the API server", lambda: self.call("GET", "api/v1/namespaces/default"), 600)
-        self.write_kubeconfig(Path("kubeconfig"), "default")
+        return server
 
     def start_controllers(self, names: str, flags: str) -> subprocess.Popen[bytes]:
         controllers = ",".join(f"{name}-controller" for name in names.split())

@@ -123,12 +123,12 @@ STEPS = [
     build("release", "./dev build release programs etcdpp", CI),
     build("sim", "./dev build release etcd_sim", CI),
     Step("portable/gcc-12", "nice tests/release/portable/gcc-12", ONE_CORE, (), CI),
-    build("fuzz-objects", "./dev build fuzz fuzz_objects", CI),
     simulation("1..100", TEST),
     simulation("1..250", CI),
     simulation("251..500", CI),
     *unit("release", TEST),
     *unit("dev", CI),
+    Step("build/dev-fuzzers", "./dev build dev fuzzers", COMPUTES, ("build/dev-tests",), CI),
     # The built programs, beside the builds above.
     suite("one-node", "", CI, ALONE),
     suite("peers", "", CI, ALONE),
