@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <iterator>
 #include <map>
+#include <numeric>
 #include <utility>
 
 #include "mvcc/index_node.h"
@@ -18,6 +19,7 @@ namespace {
 constexpr int kMaxExactSteps = 1000;
 constexpr std::int64_t kSamplesOfLevel = 200;
 constexpr std::int64_t kSamplesBeforeSplit = 100;
+constexpr std::int64_t kSmallPercentOfWord = 5;
 // After this many steps, no further group of the first level is split.
 constexpr int kMaxStepsBeforeSplit = 6000;
 
@@ -96,6 +98,7 @@ class GroupSearch {
   std::string common_prefix(const PrefixSpan& span) const;
   std::string full_name(const std::string& prefix, const PrefixSpan& span) const;
   bool walk(const PrefixSpan& span, std::int64_t stride, const Rule& rule, DisjointGroups& groups);
+  void merge_by_word(std::size_t word_begin, DisjointGroups& groups) const;
   bool has_large_parts(const KeyGroup& group);
 
   const IndexView& index_;
@@ -149,15 +152,32 @@ std::string GroupSearch::full_name(const std::string& prefix, const PrefixSpan& 
   return first.substr(0, size);
 }
 
+// Many small groups, as /session-1/ to /session-900/, would hide the size of their common word.
+void GroupSearch::merge_by_word(std::size_t word_begin, DisjointGroups& groups) const {
+  Prefixes words;
+  for (const auto& [prefix, span] : groups.spans()) words.emplace(through_word(prefix, word_begin));
+  words.erase("");
+  for (const std::string& word : words) {
+    std::vector<std::int64_t> sizes;
+    for (auto at = groups.spans().lower_bound(word);
+         at != groups.spans().end() && at->first.starts_with(word); ++at)
+      sizes.push_back(at->second.usage.bytes);
+    const std::int64_t all = std::reduce(sizes.begin(), sizes.end());
+    std::erase_if(sizes, [&](std::int64_t size) { return 100 * size > kSmallPercentOfWord * all; });
+    if (2 * std::reduce(sizes.begin(), sizes.end()) > all) groups.add(word, span_of(word));
+  }
+}
+
 GroupSearch::Level GroupSearch::level_below(std::string_view prefix) {
   const PrefixSpan all = span_of(prefix);
   if (all.usage.bytes == 0) return {};
   const std::size_t common = common_prefix(all).size();
+  // Below a prefix, a word that all keys share would say nothing new.
+  const std::size_t word_begin = prefix.empty() ? 0 : common;
   DisjointGroups groups;
   const Rule by_part = [&](const KeyAtOffset& at) { return through_part(at.key, prefix.size()); };
   const Rule by_word = [&](const KeyAtOffset& at) {
-    // Below a prefix, a word that all keys share would say nothing new.
-    const std::string_view word = through_word(at.key, prefix.empty() ? 0 : common);
+    const std::string_view word = through_word(at.key, word_begin);
     return word.size() > groups.shared_bytes(at.key) ? word : std::string_view();
   };
   const Rule by_byte = [&](const KeyAtOffset& at) {
@@ -178,6 +198,7 @@ GroupSearch::Level GroupSearch::level_below(std::string_view prefix) {
     groups = std::move(before);
     walk(all, stride_for(all, kSamplesOfLevel), rule, groups);
   }
+  if (prefix != kKubernetesPrefix) merge_by_word(word_begin, groups);
   level.is_complete = level.is_complete || groups.bytes() == all.usage.bytes;
   steps_ += static_cast<int>(groups.spans().size());
   for (const auto& [name, span] : groups.spans())

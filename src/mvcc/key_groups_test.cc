@@ -137,6 +137,19 @@ TEST_F(KeyGroupsTest, KeepsManySmallPartsTogetherExceptForKubernetes) {
   EXPECT_EQ(largest(2), "/sessions/ 300\n/registry/kind100/ 1\n");
 }
 
+TEST_F(KeyGroupsTest, NamesTheCommonWordOfManySmallParts) {
+  base::Rng rng(1);
+  put("/config/", 1, 10'000);
+  for (int i = 0; i < 900; ++i) put("/session-" + std::to_string(i) + "/data", 1, 500);
+  // Some of these ids have a separator by chance.
+  for (int i = 0; i < 600; ++i) {
+    put(std::string("acct") + static_cast<char>(rng.below(256)) + std::to_string(i), 1, 500);
+    put("token_" + std::to_string(i % 64) + (i % 7 == 0 ? "/" : "x") + std::to_string(i), 1, 400);
+  }
+  EXPECT_EQ(below(""), "/session- 900\nacct 600\ntoken_ 600\n/config/ 1\nothers 0\n");
+  EXPECT_EQ(groups_below(index_.view(), "/session-").groups.size(), 900U);
+}
+
 TEST_F(KeyGroupsTest, NamesALargeKeyThatOtherKeysContinue) {
   put("/big", 1, 10'000);
   put("/big0/", 2);

@@ -1,5 +1,6 @@
 #include "utl/files/space_command.h"
 
+#include <filesystem>
 #include <memory>
 #include <string>
 
@@ -27,8 +28,9 @@ Examples:
 // `place` is a data folder, a db or a snapshot.
 Result<mvcc::KeyGroups> read_groups(const std::string& place, const std::string& prefix,
                                     const Settings& settings, const World& world) {
-  const std::string db_in_folder = datadir::Paths(place).db;
-  const std::string path = world.files.exists(db_in_folder) ? db_in_folder : place;
+  std::error_code ignored;
+  const std::string path =
+      std::filesystem::is_directory(place, ignored) ? datadir::Paths(place).db : place;
   TRY(world.files.file_size(path));
   const auto open = [&] { return bolt::read_file(world.files, path); };
   TRY_ASSIGN(const bolt::ReadTx db,
