@@ -159,6 +159,8 @@ cli::Outcome txn(Session& session, bool is_interactive, const cli::Arguments& ar
   TRY_ASSIGN(const client::TxnRequest request,
              read_request(TxnInput(session.input_limit()), is_interactive));
   TRY_ASSIGN(const client::TxnResponse response, session.call(request));
+  if (response.succeeded && request.success.empty() && !request.failure.empty())
+    cli::note("No request has run: those after the second empty line run only on failure.");
   if (session.format() == cli::Format::kJson) {
     print_json(response);
     return {};

@@ -84,6 +84,8 @@ def test_reads_a_transaction_as_people_save_it(host: Host) -> None:
         assert sh("etcdctl get --prefix '' --print-value-only") == "two words\n2", name
     sh.exits(0, r"printf '\nput a 1\n' | etcdctl txn", "SUCCESS")
     sh.exits(0, r"printf '\nput a 1\n\nput b 1\n' | etcdctl txn", "Warning")
+    misplaced = r"""printf 'value("a") = "1"\n\n\nput b 1\n' | etcdctl txn"""
+    sh.exits(0, misplaced, "No request has run")
     open_pipe = r"mkfifo pipe; exec 3<>pipe; printf '\nput a 1\n\n\n' >&3; etcdctl txn <pipe"
     sh.exits(0, open_pipe, "SUCCESS")
 
