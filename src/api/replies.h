@@ -36,6 +36,7 @@ class Replies {
   void refuse(rpc::UnaryCall call, const Error& error) const;
   void refuse(rpc::UnaryCall call, rpc::GrpcStatus status) const;
 
+  Recorder& recorder() const { return recorder_; }
   std::int64_t since_start_ns(const rpc::UnaryCall& call) const { return clock_.monotonic_ns() - call.info().started_ns; }
 
  private:

@@ -6,6 +6,7 @@
 #include <zlib.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <filesystem>
 #include <map>
@@ -68,10 +69,15 @@ Status read_log_lines(const LogFile& file, const std::string& path,
   return fail(Errc::kTimeout, "the search has run out of time");
 }
 
+bool has_other_compression(std::string_view name) {
+  return std::ranges::any_of(std::array{".xz", ".bz2", ".zst", ".lz4"},
+                             [&](const char* ending) { return name.ends_with(ending); });
+}
+
 // The member makes requests-2027-01-31T10-14-59.000.log from requests.log. logrotate makes
 // requests.log.1 or requests.log-20270131.
 bool is_older_log(std::string_view name, const std::filesystem::path& log) {
-  if (name.ends_with(".gz")) name.remove_suffix(3);
+  if (name.ends_with(".gz") || has_other_compression(name)) name = name.substr(0, name.rfind('.'));
   const auto is_only = [](std::string_view text, std::string_view characters) {
     return !text.empty() && text.find_first_not_of(characters) == std::string_view::npos;
   };
@@ -89,7 +95,7 @@ bool is_older_log(std::string_view name, const std::filesystem::path& log) {
 // Returns the paths by the times of their first records, the newest first. Only those times tell
 // the order of all kinds of names. Of a file and its unfinished compressed copy, it takes the file.
 Result<std::map<std::string, std::string, std::greater<>>> list_older_logs(
-    const std::string& path, const std::function<bool()>& has_time) {
+    const std::string& path, api::RequestSearch& search, const std::function<bool()>& has_time) {
   const std::string folder = base::parent_path(path);
   const auto names = base::posix_file_system()->list(folder);
   if (!names) return cannot_read(folder, describe(names.error()));
@@ -100,9 +106,13 @@ Result<std::map<std::string, std::string, std::greater<>>> list_older_logs(
         std::ranges::binary_search(*names, name.substr(0, name.size() - 3)))
       continue;
     const std::string older = base::join_path(folder, name);
+    if (has_other_compression(name)) {
+      search.limit_coverage("it cannot read " + older + ": only gzip is supported");
+      continue;
+    }
     TRY_ASSIGN(const LogFile file, open_log_file(older));
     TRY(read_log_lines(file, older, has_time, [&](std::string_view line) {
-      const std::string_view time = api::RequestSearch::time_in(line);
+      const std::string time = api::RequestSearch::end_time_in(line);
       if (!time.empty()) paths.emplace(time, older);
       return time.empty();
     }));
@@ -129,7 +139,7 @@ bool search_log_file(const std::string& path, api::RequestSearch& search,
 void search_log_files(const std::string& path, api::RequestSearch& search,
                       const std::function<bool()>& has_time) {
   if (!search_log_file(path, search, has_time)) return;
-  const auto older = list_older_logs(path, has_time);
+  const auto older = list_older_logs(path, search, has_time);
   if (!older) return search.limit_coverage(older.error().detail);
   for (const auto& [time, older_path] : *older) {
     if (!search_log_file(older_path, search, has_time)) return;

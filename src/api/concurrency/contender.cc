@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "api/concurrency/messages.h"
+#include "api/errors.h"
 #include "mvcc/key_value.h"
 
 namespace etcd::api {
@@ -11,6 +12,13 @@ namespace {
 
 rpc::GrpcStatus unknown(const char* text) { return {rpc::GrpcCode::kUnknown, text}; }
 
+RequestRecord author_of(const rpc::CallInfo& info) {
+  return {.client = info.client().name,
+          .host = info.client().host,
+          .port = info.client_port(),
+          .method = info.method->name};
+}
+
 }  // namespace
 
 void Contender::start(const Parts& parts, Request request, rpc::UnaryCall call) {
@@ -18,7 +26,11 @@ void Contender::start(const Parts& parts, Request request, rpc::UnaryCall call) 
 }
 
 Contender::Contender(const Parts& parts, Request request, rpc::UnaryCall call)
-    : parts_(parts), request_(std::move(request)), call_(std::move(call)), deadline_ns_(call_->info().deadline_ns) {}
+    : parts_(parts),
+      request_(std::move(request)),
+      call_(std::move(call)),
+      deadline_ns_(call_->info().deadline_ns),
+      author_(author_of(call_->info())) {}
 
 void Contender::begin() {
   parts_.client.cancel_with(is_answered_);
@@ -44,6 +56,7 @@ void Contender::contend(LeaseId lease) {
   if (is_lock) txn.success.push_back(oldest_op(prefix()));
   if (is_lock) txn.failure.push_back(oldest_op(prefix()));
   parts_.client.txn(txn, deadline_ns_, [self = shared_from_this()](Result<TxnAnswer> answer) {
+    self->record(RecordedOperation::Type::kPut, answer);
     if (!answer) return self->is_over() ? void() : self->lose(answer.error());
     self->on_contended(*answer);
   });
@@ -64,11 +77,13 @@ void Contender::on_contended(const TxnAnswer& answer) {
 // The candidate was there with another value.
 void Contender::announce() {
   const CreatedTxn txn{.key = key_, .created = created_, .success = {put_op(key_, request_.value, lease_)}, .failure = {}};
-  parts_.client.txn(txn, deadline_ns_, [self = shared_from_this()](const Result<TxnAnswer>& answer) {
-    if (self->is_over()) return;
-    if (!answer) return self->give_up(answer.error());
-    answer->succeeded ? self->wait_for_turn() : self->end(unknown("election: not leader"));
-  });
+  parts_.client.txn(
+      txn, deadline_ns_, [self = shared_from_this()](const Result<TxnAnswer>& answer) {
+        self->record(RecordedOperation::Type::kPut, answer);
+        if (self->is_over()) return;
+        if (!answer) return self->give_up(answer.error());
+        answer->succeeded ? self->wait_for_turn() : self->end(unknown("election: not leader"));
+      });
 }
 
 void Contender::wait_for_turn() {
@@ -143,7 +158,27 @@ void Contender::on_stop() {
 void Contender::take_key_away(LocalClient::TxnCallback done) {
   parts_.client.undo(
       {.key = key_, .created = created_, .success = {delete_op(key_)}, .failure = {}},
-      std::move(done));
+      [self = shared_from_this(), done = std::move(done)](Result<TxnAnswer> answer) mutable {
+        self->record(RecordedOperation::Type::kDelete, answer);
+        done(std::move(answer));
+      });
+}
+
+void Contender::record(RecordedOperation::Type type, const Result<TxnAnswer>& answer) const {
+  RequestRecord step = author_;
+  step.operations = {{.type = type, .key = std::string(recorded_part(key_)), .lease = lease_}};
+  if (!answer) {
+    using enum rpc::GrpcCode;
+    step.status = to_status(answer.error());
+    const rpc::GrpcCode code = step.status.code;
+    step.is_outcome_unknown =
+        code == kUnavailable || code == kDeadlineExceeded || code == kCanceled;
+  } else if (answer->succeeded) {
+    step.revision = answer->revision;
+    if (type == RecordedOperation::Type::kDelete) step.deleted.add(key_);
+  }
+  if (step.is_outcome_unknown || step.revision != Revision(0))
+    parts_.replies.recorder().note_step(std::move(step));
 }
 
 }  // namespace etcd::api

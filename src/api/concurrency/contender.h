@@ -54,6 +54,7 @@ class Contender : public std::enable_shared_from_this<Contender> {
   void on_caller_gone();
   void on_stop();
   void take_key_away(LocalClient::TxnCallback done = [](const Result<TxnAnswer>&) {});
+  void record(RecordedOperation::Type type, const Result<TxnAnswer>& answer) const;
 
   std::string prefix() const { return request_.name + '/'; }
   bool is_over() const { return !call_.has_value(); }
@@ -63,6 +64,7 @@ class Contender : public std::enable_shared_from_this<Contender> {
   std::optional<rpc::UnaryCall> call_;  // none once answered
   std::atomic<bool> is_answered_ = false;  // The node reads it on its own thread.
   const std::int64_t deadline_ns_;
+  const RequestRecord author_;  // It outlasts the call.
   std::uint64_t stop_hook_ = 0;
   std::string key_;
   Revision created_;     // of key_; 0: not there yet

@@ -108,6 +108,15 @@ void Recorder::consider(const FinishedRequest& finished) {
   distribute(std::move(record), readers);
 }
 
+void Recorder::note_step(RequestRecord record) {
+  const bool deletes = record.has(RecordedOperation::Type::kDelete);
+  const std::int64_t now_ns = context_.clock.monotonic_ns();
+  const bool lists_put = !deletes && lists_puts_at(now_ns);
+  if (lists_put) count_listed_put(now_ns);
+  record.wall_ns = context_.clock.wall_ns();
+  distribute(std::move(record), {.deletions = deletes, .puts = lists_put, .log = logs_writes_});
+}
+
 void Recorder::note_expiry(LeaseId lease, const base::RequestProgress& progress) {
   const Phases phases = phases_of(progress, {progress.raft_ns, context_.clock.monotonic_ns()});
   distribute({.wall_ns = context_.clock.wall_ns() - phases.total().count(),

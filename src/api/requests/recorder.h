@@ -43,6 +43,8 @@ class Recorder {
   RecordList::Contents changes() const;
   // Returns null if too many searches are under way. A search holds the result while it lasts.
   std::shared_ptr<void> admit_search() const;
+  // Records a put or a deletion that a call makes on its way. A lock may wait for hours after it.
+  void note_step(RequestRecord record);
   Followers& followers() { return followers_; }
 
  private:

@@ -7,6 +7,7 @@
 #include "base/json_writer.h"
 #include "base/time_text.h"
 #include "base/whole_number.h"
+#include "text/typed_time.h"
 
 namespace etcd::api {
 
@@ -48,6 +49,15 @@ std::string identity_of(const std::string& time, const RequestRecord& record) {
          std::to_string(record.revision.value);
 }
 
+// Records have only the beginning of such a key, which other keys may share.
+bool is_truncated(const RecordFilter& filter) {
+  return filter.key && filter.key->size() >= kMaxRecordedKeyBytes;
+}
+
+void mark_unconfirmed(std::string& lines) {
+  lines.insert(lines.rfind('}'), R"(,"key_unconfirmed":true)");
+}
+
 // The log has all writes, but the list of deletions has only these.
 bool is_in_list_of_deletions(const RequestRecord& record) {
   if (record.deleted.count() > 0 || record.host.empty()) return true;
@@ -73,8 +83,16 @@ RequestSearch::RequestSearch(RequestQuery query, RecordList::Contents memory)
     client_needle_ = needle_for(client->substr(0, client->find_first_of("@:")));
 }
 
-std::string_view RequestSearch::time_in(std::string_view line) {
-  return value_after(line, kLineStart);
+// The time is like 2027-01-31T10:14:59.123456Z, and parse_time_ms() drops the last three digits.
+std::string RequestSearch::end_time_in(std::string_view line) {
+  const std::string_view arrival = value_after(line, kLineStart);
+  const auto arrival_ms = text::parse_time_ms(arrival);
+  if (!arrival_ms) return {};
+  const auto more_us = base::whole_number<std::uint16_t>(arrival.substr(arrival.size() - 4, 3));
+  const auto took_us = base::whole_number<std::uint64_t>(value_after(line, R"("took_us":)"));
+  const std::uint64_t end_us =
+      1000 * static_cast<std::uint64_t>(*arrival_ms) + more_us.value_or(0) + took_us.value_or(0);
+  return base::utc_time(static_cast<std::int64_t>(1000 * end_us));
 }
 
 bool RequestSearch::matches(const RequestRecord& record, const RecordFilter& filter) const {
@@ -120,7 +138,7 @@ void RequestSearch::take_line(std::string_view line) {
     file_complete_since_.clear();
     return;
   }
-  if (file_complete_since_.empty()) file_complete_since_ = time_in(line);
+  if (file_complete_since_.empty()) file_complete_since_ = end_time_in(line);
   if (!may_match(line)) return;
   // After a crash, a record can follow the beginning of another.
   const std::size_t start = line.rfind(kLineStart);
@@ -136,18 +154,18 @@ void RequestSearch::take_line(std::string_view line) {
 bool RequestSearch::take_candidate(std::string_view line) {
   const auto logged = parse_logged_record(line);
   if (!logged) {
-    cover_since(std::max<std::string_view>(time_in(line), file_complete_since_));
+    cover_since(std::max(end_time_in(line), file_complete_since_));
     limit_coverage("its request log has a damaged line");
     return true;
   }
   const RequestRecord& record = logged->record;
   if (query_.list == List::kDeleted && !is_in_list_of_deletions(record)) return true;
-  const bool is_certain = matches(record, log_filter_);
-  if (!is_certain && !may_hide_key(*logged)) return true;
+  const bool is_match = matches(record, log_filter_);
+  if (!is_match && !may_hide_key(*logged)) return true;
   // The record in memory knows all keys that its request has deleted.
   if (!known_.insert(identity_of(logged->time, record)).second) return true;
-  std::string text(is_certain ? line : line.substr(0, line.rfind('}')));
-  text += is_certain ? "\n" : ",\"key_unconfirmed\":true}\n";
+  std::string text = std::string(line) + '\n';
+  if (!is_match || is_truncated(query_.filter)) mark_unconfirmed(text);
   found_bytes_ += text.size();
   found_.emplace_back(logged->time, std::move(text));
   return found_.size() <= query_.limit && found_bytes_ < kMaxListBytes;
@@ -159,11 +177,12 @@ bool RequestSearch::end_file() {
       known_.insert(identity_of(base::utc_time(record->wall_ns), *record));
   }
   bool wants_more = true;
-  std::string reached;
+  std::string oldest_taken;
   for (; wants_more && !candidates_.empty(); candidates_.pop_back()) {
-    reached = time_in(candidates_.back());
-    wants_more = take_candidate(candidates_.back());
+    oldest_taken = std::move(candidates_.back());
+    wants_more = take_candidate(oldest_taken);
   }
+  const std::string reached = end_time_in(oldest_taken);
   const bool is_whole = wants_more && !has_lost_candidates_;
   // A file that ends with a gap covers nothing.
   if (!file_complete_since_.empty())
@@ -199,6 +218,8 @@ std::string RequestSearch::page() const {
     if (!records.empty() &&
         (logged.empty() || logged.back().first <= base::utc_time(records.back()->wall_ns))) {
       append_json_line(lines, *records.back());
+      if (is_truncated(query_.filter) && !records.back()->deleted.has(*query_.filter.key))
+        mark_unconfirmed(lines);
       records.pop_back();
     } else if (!logged.empty()) {
       lines += logged.back().second;

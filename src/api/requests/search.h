@@ -36,8 +36,8 @@ class RequestSearch {
 
   RequestSearch(RequestQuery query, RecordList::Contents memory);
 
-  // Returns the time of a line of the log, or an empty text.
-  static std::string_view time_in(std::string_view line);
+  // Returns when a line's request has ended, which orders the lines; or an empty text.
+  static std::string end_time_in(std::string_view line);
 
   // Takes the lines of one file in their order, without their line breaks.
   void take_line(std::string_view line);

@@ -99,6 +99,23 @@ TEST_F(RequestSearchTest, CoversNothingBeforeAGapOrADamagedLine) {
   EXPECT_TRUE(is_complete_since(4) && page_.contains("a damaged line")) << page_;
 }
 
+TEST_F(RequestSearchTest, CoversNothingBeforeTheFirstRequestHasEnded) {
+  RequestRecord waited = put(3, "lock");
+  waited.phases.turn = std::chrono::microseconds(5000);
+  find({List::kChanged, {.key = "k"}}, {file_of({waited})});
+  EXPECT_TRUE(is_complete_since(5003)) << page_;
+}
+
+TEST_F(RequestSearchTest, MarksAMatchOfATruncatedKey) {
+  const std::string stem(kMaxRecordedKeyBytes, 'l');
+  const RequestQuery query{List::kChanged, {.key = stem + "b"}};
+  EXPECT_EQ(find(query, {file_of({put(3, stem + "a")})}), Revisions{3});
+  EXPECT_TRUE(page_.contains("key_unconfirmed"));
+  memory_.records.push_back(std::make_shared<RequestRecord>(put(4, stem + "a")));
+  EXPECT_EQ(find(query, {}), Revisions{4});
+  EXPECT_TRUE(page_.contains("key_unconfirmed"));
+}
+
 TEST_F(RequestSearchTest, ReadsARecordAfterATornOne) {
   const std::string file = file_of({put(3, "k")}).substr(0, 50) + file_of({put(4, "k")});
   EXPECT_EQ(find({List::kChanged, {.key = "k"}}, {file}), Revisions{4});

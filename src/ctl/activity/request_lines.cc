@@ -79,8 +79,8 @@ std::string outcome_in(const base::JsonReader& record) {
     auto keys = field_in<std::vector<std::string>>(record, "deleted_keys");
     for (std::string& key : keys) key = as_one_word(key);
     parts.push_back("deleted " + first_few(keys, deleted));
-    if (field_in<bool>(record, "key_unconfirmed")) parts.emplace_back("(perhaps not your key)");
   }
+  if (field_in<bool>(record, "key_unconfirmed")) parts.emplace_back("(perhaps not your key)");
   if (const std::uint64_t revision = number_in(record, "revision"); revision > 0)
     parts.push_back("at revision " + std::to_string(revision));
   if (const std::string error = text_in(record, "error"); !error.empty()) {

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import json
 import re
+from datetime import datetime, timedelta
 from pathlib import Path
 
 import pytest
@@ -160,12 +162,33 @@ def test_names_who_changed_a_key_after_restarts_and_rotations(hosts: list[Host])
         url = f"{first.client_url}/debug/requests?list=changed&key=/app/config"
         return sh(f"curl -sS '{url}&{query}' | sed -n 1p")
 
-    oldest = sh("zcat requests.log.2.gz | jq -rs '.[0].time'")
+    line = json.loads(sh("zcat requests.log.2.gz | sed -n 1p"))
+    ended = datetime.fromisoformat(line["time"]) + timedelta(microseconds=line["took_us"])
+    oldest = f"{ended:%FT%T.%fZ}"
     assert head("search_ms=9000") == f'{{"complete_since":"{oldest}","omitted":0}}'
     assert oldest not in head("search_ms=0")
+    sh("touch requests.log.1.xz")
+    assert "only gzip" in head("search_ms=9000") and oldest not in head("search_ms=9000")
+    sh("rm requests.log.1.xz")
     sh("truncate -s -9 requests.log.2.gz")
     assert "requests.log.2.gz: it is damaged" in head("search_ms=9000")
     assert oldest not in head("search_ms=9000")
+
+
+def test_names_who_put_and_took_back_the_key_of_a_lock(cluster: Cluster, ours: Path) -> None:
+    [host] = cluster.bootstrap(ours)
+    sh = Shell(host)
+
+    def post(path: str, body: str) -> str:
+        return f"curl -fsS {host.client_url}/v3/{path} -d '{body}'"
+
+    for lease in (1, 2):
+        sh(post("lease/grant", f'{{"ID":{lease},"TTL":600}}'))
+    sh(post("election/campaign", '{"name":"am9i","lease":1}'))
+    assert "Campaign job/1" in sh("etcdctl requests --changed job/1")
+    with sh.background(post("lock/lock", '{"name":"am9i","lease":2}')):
+        sh.retry("etcdctl requests --changed job/2 | grep 'Lock job/2'")
+    sh.retry("etcdctl requests --deleted job/2 | grep 'deleted job/2'")
 
 
 def test_searches_a_large_log_only_for_the_given_time(cluster: Cluster, ours: Path) -> None:

@@ -37,7 +37,7 @@ const causeOf = (record) => [
   h('strong', clientOf(record)),
   h('div.muted.small', `${record.method} at ${format.moment(record.time)}`),
   record.error && h('div.muted.small', `It may not have taken effect: ${record.error}`),
-  record.key_unconfirmed && h('div.muted.small', 'It deleted many keys, perhaps not this one.'),
+  record.key_unconfirmed && h('div.muted.small', 'It may have changed only other keys.'),
 ];
 
 /** @param {string} key @param {RequestRecord} record */
