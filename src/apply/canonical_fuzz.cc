@@ -17,8 +17,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     CHECK(is_canonical(kind, bytes) == (canonical && *canonical == bytes));
     if (canonical) CHECK(is_canonical(kind, *canonical));
     // A request that passes the api's decoder is never refused for its encoding.
-    if (const auto decoded = testing::decoded_form(kind, bytes)) {
-      CHECK(canonical && testing::decoded_form(kind, *canonical) == decoded);
+    if (const auto decoded = etcd::apply::testing::decoded_form(kind, bytes)) {
+      CHECK(canonical && etcd::apply::testing::decoded_form(kind, *canonical) == decoded);
     }
   }
   return 0;
