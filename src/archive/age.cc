@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <memory>
 #include <optional>
 
@@ -240,6 +241,13 @@ Result<std::vector<AgeIdentity>> read_age_identities(std::string_view text) {
   }
   if (identities.empty()) return fail(Errc::kInvalid, "it has no age identity");
   return identities;
+}
+
+std::string new_age_key_file() {
+  const std::string secret = random_bytes(kAgeKeyBytes);
+  std::string key = bech32_encode(kSecretKeyName, secret);
+  for (char& c : key) c = static_cast<char>(std::toupper(c));
+  return "# public key: " + bech32_encode("age", public_key_of(secret)) + '\n' + key + '\n';
 }
 
 std::string age_encrypt(std::string_view bytes, const std::string& recipient) {

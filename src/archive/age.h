@@ -22,6 +22,8 @@ struct AgeIdentity {
 // Of a file as `age-keygen` writes it: one AGE-SECRET-KEY-1... a line, and comments. Not empty.
 // Errors: kInvalid.
 Result<std::vector<AgeIdentity>> read_age_identities(std::string_view text);
+// Returns such a file with one new identity.
+std::string new_age_key_file();
 
 // Encrypts `bytes` so that the owner of `recipient` can read them.
 std::string age_encrypt(std::string_view bytes, const std::string& recipient);

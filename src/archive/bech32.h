@@ -11,4 +11,7 @@ namespace etcd::archive {
 // if the text mixes upper and lower case, or if bits are left over.
 std::optional<std::string> bech32_decode(std::string_view name, std::string_view text);
 
+// The result is in lower case.
+std::string bech32_encode(std::string_view name, std::string_view bytes);
+
 }  // namespace etcd::archive

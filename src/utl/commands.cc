@@ -28,6 +28,8 @@
 #include "utl/recover/rejoin_command.h"
 #include "utl/restore/host.h"
 #include "utl/restore/member_lists.h"
+#include "utl/setup/cert_command.h"
+#include "utl/setup/init_command.h"
 #include "utl/snapshot_status.h"
 
 namespace etcd::utl {
@@ -330,8 +332,10 @@ cli::Program program(Settings& settings, const World& world) {
                    cli::completion_command("etcdutl"),
                    migrate_command(settings, world),
                    archive_command(settings, world),
+                   cert_command(settings, world),
                    check_command(settings, world),
                    export_command(settings, world),
+                   init_command(world),
                    preflight_command(settings, world),
                    put_back_command(settings, world),
                    recover_command(settings, world),

@@ -55,7 +55,12 @@ class ControlPlane:
             --service-cluster-ip-range 192.0.2.0/24 --service-account-key-file api.crt
             --service-account-signing-key-file api.key --service-account-issuer {SERVER}
             {flags}""")
-        wait_for("the API server", lambda: self.call("GET", "api/v1/namespaces/default"), 600)
+
+        def serves() -> bool:
+            assert server.poll() is None, f"the API server has exited; see {self.logs}"
+            return bool(self.call("GET", "api/v1/namespaces/default"))
+
+        wait_for("the API server", serves, 600)
         return server
 
     def start_controllers(self, names: str, flags: str) -> subprocess.Popen[bytes]:

@@ -1,0 +1,1 @@
+etcd_module(pki LIBRARIES crypto)
