@@ -7,7 +7,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
-ADDRESSES = {f"etcd-{number}": f"10.0.0.{number}" for number in range(1, 6)}
+ADDRESSES = {f"etcd-{number}": f"10.0.0.{number}" for number in range(1, 6)} | {"admin": "10.0.0.9"}
 FOUNDERS = ("etcd-1", "etcd-2", "etcd-3")  # The other hosts are for growing the cluster.
 PATH = "/hosts/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 HOME = "home/admin"
@@ -37,6 +37,7 @@ class Host:
             env={"PATH": PATH, "HOME": f"/{HOME}", "LANG": "C.UTF-8"},
         )
         self.type("true")  # the shell is in its own network when it answers
+        (hosts / f"{name}.pid").write_text(str(self.shell.pid))  # For bin/ssh.
         link, address = f"host{number}", ADDRESSES[name]
         run(f"ip link add {link} type veth peer name eth0 netns {self.shell.pid}")
         run(f"ip link set {link} master hosts up")
@@ -78,6 +79,8 @@ def make_hosts(folder: Path) -> dict[str, Host]:
         run(f"mount -t overlay overlay -o {layers} {root}")
         (root / "etc/hosts").write_text(f"127.0.0.1 localhost\n{names}")
         (root / "hosts").mkdir()
+        (folder / ADDRESSES[name]).symlink_to(name)
+        (folder / f"{ADDRESSES[name]}.pid").symlink_to(f"{name}.pid")
     for name in ADDRESSES:
         root = folder / name
         run(f"mount --rbind /dev {root}/dev")
