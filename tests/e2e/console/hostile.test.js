@@ -47,9 +47,13 @@ async function assertOnlyText(page) {
       !ownTags.includes(element.localName) ||
       element.getAttributeNames().some((name) => name.startsWith('on')) ||
       !(element.getAttribute('href') ?? '#/').startsWith('#/');
+    const body = document.body.cloneNode(true);
+    // A value may have CRLF, which its label names.
+    for (const value of body.querySelectorAll('pre'))
+      value.textContent = value.textContent.replaceAll('\r\n', '\n');
     return {
       foreign: elements.filter(isForeign).map((element) => element.outerHTML),
-      invisible: document.body.textContent.match(/(?![\n\t])[\p{Cc}\p{Cf}]/gu),
+      invisible: body.textContent.match(/(?![\n\t])[\p{Cc}\p{Cf}]/gu),
       overflows: document.documentElement.scrollWidth > innerWidth,
     };
   }, OWN_TAGS);
