@@ -24,7 +24,7 @@ def copy_files(folder: Path, target: Path) -> None:
     """As install.sh does, it replaces each file at once."""
     target.mkdir(exist_ok=True)
     for file in folder.iterdir():
-        shutil.copy(file, target / "new").replace(target / file.name)
+        file.copy(target / "new").replace(target / file.name)
 
 
 class Site:
@@ -45,7 +45,7 @@ class Site:
             host.client_url = host.settings()["ADVERTISE_CLIENT_URLS"]
             host.peer_url = host.settings()["INITIAL_ADVERTISE_PEER_URLS"]
             words = (host.root / "etcdctl.env").read_text().split()
-            host.variables.update(word.split("=") for word in words if word != "export")
+            host.variables |= dict(word.split("=") for word in words if word != "export")
 
     def install(self, *hosts: Host) -> None:
         for host in hosts:

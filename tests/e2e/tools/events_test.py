@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 from harness.cluster import Cluster
-from harness.control_plane import STORE, ControlPlane
+from harness.control_plane import STORE, ControlPlane, Json
 from harness.shell import Shell
 from harness.system import run
 
@@ -20,7 +20,7 @@ def create_event(api: ControlPlane, name: str) -> None:
     assert api.call("POST", EVENTS, event)
 
 
-def watch_from(api: ControlPlane, version: str) -> dict:
+def watch_from(api: ControlPlane, version: str) -> Json:
     return api.call("GET", f"{EVENTS}?watch=1&timeoutSeconds=5&resourceVersion={version}")
 
 
