@@ -53,13 +53,14 @@ std::string_view take_up_to(std::string_view& text, std::size_t end) {
   return taken;
 }
 
-// In lower case, and with at most three digits after the decimal point or comma.
+// In lower case, and with one to three digits after the decimal point or comma, or else empty.
 std::string normalized(std::string_view typed) {
   std::string text = base::lower_case(typed);
   const std::size_t point = text.find_first_of(".,", text.find_first_of(kDigits));
   if (point == std::string::npos) return text;
   text[point] = '.';
   const std::size_t end = std::min(text.find_first_not_of(kDigits, point + 1), text.size());
+  if (end == point + 1) return {};
   if (end > point + 4) text.erase(point + 4, end - point - 4);
   return text;
 }
