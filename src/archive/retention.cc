@@ -116,6 +116,20 @@ const Base* first_kept(const History& history, std::int64_t now_ms, const Keep& 
   return bases[first];
 }
 
+// Whether the history's own bases are all that `keep` demands.
+bool has_enough_bases(const History& history, std::int64_t now_ms, const Keep& keep) {
+  std::size_t count = 0;
+  bool has_old = false;
+  bool has_checked = false;
+  for (const Base& base : history.bases) {
+    if (!base.is_complete || base.is_damaged) continue;
+    ++count;
+    has_old = has_old || base.stored_ms <= now_ms - keep.age_ms;
+    has_checked = has_checked || base.is_checked;
+  }
+  return count >= keep.bases && has_old && (has_checked || !keep.needs_check);
+}
+
 // Returns the last index up to which `branch` is known to agree with `own`: the index of their
 // fork, or of a later note. A reader has to compare the two histories after that index. While two
 // members keep writing, no note reaches the branch's end, so a note of a part counts, too.
@@ -157,6 +171,10 @@ std::vector<std::string> expired_objects(const std::vector<Chain>& catalog, cons
     if (std::ranges::count(unnoted, id) > 0) continue;
     const Chain& last = *find_chain(catalog, id);
     const History branch = merge_chains(catalog, last);
+    // Where two members began at once, only the side branch may restore the earliest states.
+    const Base* const oldest = first_base(branch);
+    if (oldest != nullptr && oldest->index < first->index && !has_enough_bases(own, now_ms, keep))
+      return {};
     if (!own.includes(last)) {
       removal.keep(branch);
     } else if (end_of(last).index <= first->index) {

@@ -160,6 +160,35 @@ TEST(Retention, StopsWhereReadersHaveToCompareASideBranch) {
   EXPECT_EQ(expired_bases(15, 45), (Names{"10", "20", "30"}));
 }
 
+TEST(Retention, KeepsASideBranchWithTheOldestCopyAsLongAsAnyOtherCopy) {
+  const auto expired = [](bool is_checked, Keep keep) {
+    const auto base_at = [&](ChainId chain, std::int64_t minute) {
+      return Base{.index = LogIndex(static_cast<std::uint64_t>(minute)),
+                  .parts = {std::to_string(minute)},
+                  .stored_ms = minute * kMinuteMs,
+                  .is_complete = true,
+                  .is_checked = is_checked,
+                  .chain = chain};
+    };
+    const std::vector<Chain> catalog = {
+        {.cluster = kKept, .number = 1, .version = 2, .id = 1, .bases = {base_at(1, 10)}},
+        {.cluster = kKept,
+         .number = 2,
+         .version = 2,
+         .id = 2,
+         .bases = {base_at(2, 20), base_at(2, 30)},
+         .inclusions = {{.chain = 1, .index = LogIndex(10), .name = "note"}}}};
+    History own = merge_chains(catalog, catalog[1]);
+    own.side_branches = {1};
+    return expired_objects(catalog, own, {}, keep);
+  };
+  using Names = std::vector<std::string>;
+  EXPECT_EQ(expired(true, {.age_ms = 10 * kMinuteMs, .bases = 2}), (Names{"10", "note"}));
+  EXPECT_EQ(expired(true, {.age_ms = 11 * kMinuteMs, .bases = 2}), Names{});
+  EXPECT_EQ(expired(true, {.age_ms = 10 * kMinuteMs, .bases = 3}), Names{});
+  EXPECT_EQ(expired(false, {.age_ms = 10 * kMinuteMs, .bases = 2}), Names{});
+}
+
 TEST(Retention, IsNotMisledByOneObjectFromTheFuture) {
   std::vector<StoredObject> objects;
   const Chain chain{.cluster = kKept, .number = 1, .member = MemberId(1)};
