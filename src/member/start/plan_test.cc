@@ -231,12 +231,17 @@ const char* check_files(const Intent& intent, const Disk& disk, const Peers& pee
   return join != nullptr && join->cluster.local_id == kOwnId ? "reuses its id" : nullptr;
 }
 
-TEST(PlanStart, KeepsItsInvariantsForAllFacts) {
+// Each case takes a share of the intents, because all of them take minutes under the sanitizers.
+constexpr std::size_t kShares = 7;
+class PlanStart : public ::testing::TestWithParam<std::size_t> {};
+INSTANTIATE_TEST_SUITE_P(Share, PlanStart, ::testing::Range<std::size_t>(0, kShares));
+
+TEST_P(PlanStart, KeepsItsInvariantsForAllFacts) {
   const auto intents = all_of_kind(make_intent);
   const auto disks = all_of_kind(make_disk);
   const auto all_peers = all_of_kind(make_peers);
   std::set<std::size_t> planned;
-  for (std::size_t i = 0; i < intents.size(); ++i) {
+  for (std::size_t i = GetParam(); i < intents.size(); i += kShares) {
     for (std::size_t d = 0; d < disks.size(); ++d) {
       for (std::size_t p = 0; p < all_peers.size(); ++p) {
         const Step step = plan_start(intents[i], disks[d], all_peers[p]);
