@@ -248,6 +248,17 @@ def test_continues_after_restores(sh: Shell, server: Server) -> None:
     assert sh.attempt(CHECK).stdout.count("The archive restores up to") == 3
 
 
+def test_trusts_a_copy_of_the_compact_revision(sh: Shell, server: Server) -> None:
+    server.start_with_copy("data", "--archive-base-interval", "2s")
+    sh("etcdctl put key old && etcdctl put key new && etcdctl compact --physical 3")
+    server.logs("stored a copy", times=server.host.count_lines("stored a copy") + 2)
+    server.stop()
+    newest = max(server.host.root.glob("archive/*/*/base/*/base.json"))
+    assert "hashKV" in newest.read_text()
+    sh(CHECK)
+    assert "Warning" not in sh.exits(0, f"{RESTORE} new", "Restored revision 3 ").text
+
+
 def test_reports_missing_and_damaged_files(sh: Shell, server: Server) -> None:
     server.start_with_copy("data", "--archive-base-interval", "2s")
     server.put("key1")
