@@ -49,7 +49,7 @@ def test_refuses_surplus_arguments_in_every_command(host: Host) -> None:
     commands = [one for tool in ("etcdctl ", "etcdutl ") for one in commands_below(sh, tool)]
     assert len(commands) > 70
     for command in commands:
-        if not re.search(r" (help|lock|put-back)\b", command):  # These take any number.
+        if not re.search(r" (help|init|lock|put-back|renew)\b", command):  # These take any number.
             outcome = sh.attempt(f"{command} 1 2 3 4 5")
             assert outcome.status != 0, command
             assert re.search("argument|arg.s|required flag|not provided|requires", outcome.text), (
