@@ -20,6 +20,11 @@ foreach(kind ${etcd_precompiled_kinds})
     <algorithm> <array> <atomic> <charconv> <chrono> <condition_variable> <deque> <format> <functional>
     <limits> <list> <map> <memory> <mutex> <optional> <set> <span> <string> <string_view> <thread>
     <unordered_map> <utility> <variant> <vector> <tl/expected.hpp>)
+  # ccache compares the time of the header that CMake writes. With a new time, a clone would compile
+  # the precompiled file again, and then all that reads it.
+  set(header ${CMAKE_BINARY_DIR}/CMakeFiles/etcd_precompiled_${kind}.dir/cmake_pch.hxx)
+  add_custom_target(etcd_date_${kind} COMMAND touch --date=@1 ${header} COMMENT "")
+  add_dependencies(etcd_precompiled_${kind} etcd_date_${kind})
   if(kind STREQUAL tests)
     target_precompile_headers(etcd_precompiled_tests PRIVATE <filesystem> <fstream> <gtest/gtest.h>)
     target_link_libraries(etcd_precompiled_tests PRIVATE GTest::gtest)
