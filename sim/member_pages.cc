@@ -2,7 +2,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/json_reader.h"
 #include "cluster/version.h"
 #include "node/hash_kv_page.h"
 #include "policy/witness/witness.h"
@@ -30,9 +29,9 @@ node::PeerResponse take_message(node::LocalNode& node, const std::string& body) 
 }
 
 void serve_hash(node::LocalNode& node, const std::string& body, Respond respond) {
-  Revision revision;
-  CHECK(base::JsonReader::parse(body)->read("revision", revision.value), body);
-  node.hash_kv(revision, 0, [respond = std::move(respond)](const Result<node::HashKvResult>& hash) {
+  const auto request = node::HashKvRequest::read(body);
+  CHECK(request, body);
+  request->ask(node, 0, [respond = std::move(respond)](const Result<node::HashKvResult>& hash) {
     if (!hash) {
       const bool is_future = hash.error().code == Errc::kFutureRevision;
       return respond(node::PeerResponse{

@@ -7,7 +7,6 @@
 #include "api/errors.h"
 #include "api/hash_comparison.h"
 #include "api/http_pages.h"
-#include "base/json_reader.h"
 #include "base/whole_number.h"
 
 namespace etcd::api {
@@ -58,16 +57,15 @@ void PeerPages::hash_kv(const rpc::HttpRequest& request, rpc::HttpResponder resp
   const std::string cluster = request.header("x-etcd-cluster-id");
   if (!cluster.empty() && cluster != cluster_field().front().second) return answer(rpc::plain_error(412, "cluster ID mismatch"));
   if (auto refused = refuse_large(request)) return answer(std::move(*refused));
-  const auto object = base::JsonReader::parse(request.body.view());
-  std::uint64_t revision = 0;
-  if (!object || !object->read("revision", revision)) return answer(rpc::plain_error(400, "error unmarshalling request"));
+  const auto wanted = node::HashKvRequest::read(request.body.view());
+  if (!wanted) return answer(rpc::plain_error(400, "error unmarshalling request"));
   // The member that asks waits no longer.
   const std::int64_t deadline_ns = clock_.monotonic_ns() + options_.request_timeout_ns;
   const node::NodeStatus status = node_.status();
   const apply::ResponseHeader header{
       .cluster = status.cluster_id, .member = status.member_id, .term = node_.view()->term()};
-  node_.hash_kv(
-      Revision(static_cast<std::int64_t>(revision)), deadline_ns,
+  wanted->ask(
+      node_, deadline_ns,
       [this, header,
        responder = std::move(responder)](const Result<node::HashKvResult>& result) mutable {
         if (!result) {

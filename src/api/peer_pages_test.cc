@@ -46,6 +46,13 @@ TEST_F(PeerPagesTest, WhoIsNotInItsOwnListOfMembersYetGivesNone) {
   EXPECT_EQ(joined.body, cluster::member_list_json(whole) + "\n");
 }
 
+TEST_F(PeerPagesTest, ComputesAHashOnlyOnRequest) {
+  EXPECT_EQ(ask("GET", "/members/hashkv", R"({"revision":7})").status, 200);
+  EXPECT_EQ(rig_.node.computed_hashes, 0);
+  EXPECT_EQ(ask("GET", "/members/hashkv", R"({"revision":7,"computed":true})").status, 200);
+  EXPECT_EQ(rig_.node.computed_hashes, 1);
+}
+
 TEST_F(PeerPagesTest, WhyAPromotionFailsIsSaidInTheTextsThatGosMembersLookFor) {
   const auto promote = [&](Errc why) {
     rig_.node.learner_answer = fail(why);

@@ -52,10 +52,10 @@ class KeysWrittenBy {
 
 using HashDone = std::function<void(Result<HashKvResult>)>;
 
-void ask_hash(const AskPeer& ask, const std::string& url, Revision revision, HashDone done) {
+void ask_hash(const AskPeer& ask, const std::string& url, std::string request, HashDone done) {
   ask({.urls = {url},
        .target = kHashKvPath,
-       .body = hash_kv_request(revision),
+       .body = std::move(request),
        .timeout = kPeerHashTimeout},
       [done = std::move(done)](const Result<PeerResponse>& response) {
         if (!response) return done(fail(response.error()));
@@ -83,7 +83,9 @@ Containment compare_histories(const mvcc::ReadView& earlier, const mvcc::ReadVie
 void ask_containment(const AskPeer& ask, const std::string& url, const HashKvResult& own,
                      std::function<void(Containment)> done) {
   using enum Containment;
-  ask_hash(ask, url, own.hash_revision,
+  // The hash that the peer has stored at that compaction covers records which this member lacks.
+  const bool is_compacted = own.hash_revision == own.compact_revision;
+  ask_hash(ask, url, (is_compacted ? computed_hash_kv_request : hash_kv_request)(own.hash_revision),
            [ask, url, own, done = std::move(done)](const Result<HashKvResult>& theirs) {
              if (!theirs)
                return done(theirs.error().code == Errc::kFutureRevision ? kRefuted : kUnknown);
@@ -95,7 +97,7 @@ void ask_containment(const AskPeer& ask, const std::string& url, const HashKvRes
              // shows which.
              const Revision below(own.compact_revision.value - 1);
              if (compacted >= below || below < Revision(1)) return done(kUnknown);
-             ask_hash(ask, url, below, [done](const Result<HashKvResult>& older) {
+             ask_hash(ask, url, hash_kv_request(below), [done](const Result<HashKvResult>& older) {
                done(older ? kRefuted : kUnknown);
              });
            });

@@ -4,6 +4,7 @@
 
 #include "base/rng.h"
 #include "mvcc/testing/store_rig.h"
+#include "node/hash_kv_page.h"
 
 namespace etcd::node {
 namespace {
@@ -114,6 +115,23 @@ TEST(Containment, TrustsOnlyAHashWithTheSameCompactRevision) {
   EXPECT_EQ(answer(400, "mvcc: required revision is a future revision"), Containment::kRefuted);
   EXPECT_EQ(answer(400, "mvcc: required revision has been compacted"), Containment::kUnknown);
   EXPECT_EQ(containment_with(fail(Errc::kTimeout)), Containment::kUnknown);
+}
+
+TEST(Containment, AsksForAComputedHashIfNothingFollowsTheCompaction) {
+  const auto ask = [](const PeerRequest& request, const auto& done) {
+    const bool is_computed = HashKvRequest::read(request.body).value().is_computed;
+    done(PeerResponse{.status = 200,
+                      .body = is_computed ? R"({"hash":5,"compact_revision":9})"
+                                          : R"({"hash":4,"compact_revision":8})"});
+  };
+  Containment found = Containment::kUnknown;
+  ask_containment(ask, "http://a",
+                  {.hash = 5,
+                   .compact_revision = Revision(9),
+                   .hash_revision = Revision(9),
+                   .current_revision = Revision(9)},
+                  [&](Containment answer) { found = answer; });
+  EXPECT_EQ(found, Containment::kProven);
 }
 
 }  // namespace

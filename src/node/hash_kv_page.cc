@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string_view>
+#include <utility>
 
 #include "base/json_reader.h"
 
@@ -9,6 +10,26 @@ namespace etcd::node {
 
 std::string hash_kv_request(Revision revision) {
   return "{\"revision\":" + std::to_string(revision.value) + "}";
+}
+
+std::string computed_hash_kv_request(Revision revision) {
+  return "{\"revision\":" + std::to_string(revision.value) + ",\"computed\":true}";
+}
+
+Result<HashKvRequest> HashKvRequest::read(std::string_view body) {
+  TRY_ASSIGN(const base::JsonReader object, base::JsonReader::parse(body));
+  std::uint64_t number = 0;
+  HashKvRequest request;
+  TRY(object.read("revision", number));
+  TRY(object.read("computed", request.is_computed));
+  request.revision = Revision(static_cast<std::int64_t>(number));
+  return request;
+}
+
+void HashKvRequest::ask(Node& node, std::int64_t deadline_ns,
+                        base::UniqueFunction<void(Result<HashKvResult>)> done) const {
+  is_computed ? node.compute_hash_kv(revision, deadline_ns, std::move(done))
+              : node.hash_kv(revision, deadline_ns, std::move(done));
 }
 
 // Go's members give mvcc's own text, without "etcdserver: ".

@@ -65,19 +65,21 @@ void Hashes::hash_db(std::int64_t deadline_ns,
       }});
 }
 
-void Hashes::hash_keys(Revision revision, std::int64_t deadline_ns,
+void Hashes::hash_keys(Revision revision, Stored stored, std::int64_t deadline_ns,
                        base::UniqueFunction<void(Result<HashKvResult>)> done) {
-  queue_.add([this, revision, deadline_ns, current = Revision(),
+  queue_.add([this, revision, stored, deadline_ns, current = Revision(),
               hash = std::unique_ptr<mvcc::KeySpaceHash>(), done = std::move(done)]() mutable {
     const Status wanted = check_wanted(deadline_ns);
     if (!wanted) return done(fail(wanted.error())), true;
     if (!hash) {
       mvcc::ReadViewRef now = parts_.views.acquire();
       current = now->revision();
-      const auto stored = compaction_hashes_.find(revision);
-      if (stored) return done(answer_of(*stored, current)), true;
-      const bool is_compacted = revision != Revision(0) && revision <= now->compact_revision();
-      is_asked_for_compactions_ = is_asked_for_compactions_ || is_compacted;
+      if (stored == Stored::kUse) {
+        const auto found = compaction_hashes_.find(revision);
+        if (found) return done(answer_of(*found, current)), true;
+        const bool is_compacted = revision != Revision(0) && revision <= now->compact_revision();
+        is_asked_for_compactions_ = is_asked_for_compactions_ || is_compacted;
+      }
       auto begun = mvcc::KeySpaceHash::begin(std::move(now), revision);
       if (!begun) return done(fail(begun.error())), true;
       hash = std::make_unique<mvcc::KeySpaceHash>(std::move(*begun));

@@ -54,9 +54,11 @@ class Hashes {
   Hashes(const Options& options, const Parts& parts)
       : options_(options), parts_(parts), queue_(parts.worker) {}
 
-  // These do what Node says of hash(), hash_kv() and compaction_hashes().
+  enum class Stored : std::uint8_t { kUse, kIgnore };  // The hashes of compactions.
+
+  // These do what Node says of hash(), hash_kv(), compute_hash_kv() and compaction_hashes().
   void hash_db(std::int64_t deadline_ns, base::UniqueFunction<void(Result<std::uint32_t>)> done);
-  void hash_keys(Revision revision, std::int64_t deadline_ns,
+  void hash_keys(Revision revision, Stored stored, std::int64_t deadline_ns,
                  base::UniqueFunction<void(Result<HashKvResult>)> done);
   void list_compactions(base::UniqueFunction<void(std::vector<HashKvResult>)> done);
   // Stores the hash, if it is wanted, and answers the apply stage with CompactionHashed.

@@ -124,7 +124,11 @@ class LocalNode : public Node {
   }
   void hash_kv(Revision revision, std::int64_t deadline_ns,
                base::UniqueFunction<void(Result<HashKvResult>)> done) override {
-    hashes_.hash_keys(revision, deadline_ns, std::move(done));
+    hashes_.hash_keys(revision, Hashes::Stored::kUse, deadline_ns, std::move(done));
+  }
+  void compute_hash_kv(Revision revision, std::int64_t deadline_ns,
+                       base::UniqueFunction<void(Result<HashKvResult>)> done) override {
+    hashes_.hash_keys(revision, Hashes::Stored::kIgnore, deadline_ns, std::move(done));
   }
   void compaction_hashes(base::UniqueFunction<void(std::vector<HashKvResult>)> done) override {
     hashes_.list_compactions(std::move(done));

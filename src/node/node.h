@@ -229,6 +229,10 @@ class Node {
   // as above.
   virtual void hash_kv(Revision revision, std::int64_t deadline_ns,
                        base::UniqueFunction<void(Result<HashKvResult>)> done) = 0;
+  // For the revision of a compaction, hash_kv() answers with the hash that was stored then, which
+  // covers records that are gone. This one always hashes the records that remain.
+  virtual void compute_hash_kv(Revision revision, std::int64_t deadline_ns,
+                               base::UniqueFunction<void(Result<HashKvResult>)> done) = 0;
   // The hashes that the newest compactions made (as HashKV gives them for their revisions), oldest first. None of those before the start.
   virtual void compaction_hashes(base::UniqueFunction<void(std::vector<HashKvResult>)> done) = 0;
   // Calls back when the compaction last applied has removed its revisions from the db (physical compaction).

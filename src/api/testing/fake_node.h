@@ -63,6 +63,7 @@ class FakeNode : public node::Node {
   Status learner_answer;
   Result<std::uint32_t> hash_answer = std::uint32_t{0};
   Result<node::HashKvResult> hash_kv_answer = node::HashKvResult{};
+  int computed_hashes = 0;
   std::int64_t hash_deadline_ns = 0;  // of the last hash_kv()
   std::vector<node::HashKvResult> compaction_hashes_answer;
   Result<std::string> snapshot_answer = std::string();  // the bytes of the db
@@ -109,6 +110,11 @@ class FakeNode : public node::Node {
   }
   void hash_kv(Revision revision, std::int64_t deadline_ns,
                base::UniqueFunction<void(Result<node::HashKvResult>)> done) override;
+  void compute_hash_kv(Revision revision, std::int64_t deadline_ns,
+                       base::UniqueFunction<void(Result<node::HashKvResult>)> done) override {
+    ++computed_hashes;
+    hash_kv(revision, deadline_ns, std::move(done));
+  }
   void compaction_hashes(base::UniqueFunction<void(std::vector<node::HashKvResult>)> done) override { done(compaction_hashes_answer); }
   void wait_compaction(base::UniqueFunction<void(Status)> done) override { compaction_waits.push_back(std::move(done)); }
   void rank_successors(base::UniqueFunction<void(std::vector<MemberId>)> done) override {

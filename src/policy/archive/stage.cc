@@ -18,16 +18,12 @@ namespace {
 constexpr std::int64_t kAskForReportsNs = 1'000'000'000;
 constexpr std::int64_t kLookForLeaderNs = 100'000'000;
 
-// For a compact revision, HashKV answers with the hash of the compaction. That covers records which
-// the base lacks, so the hash of the present state has to serve, if nothing was written since.
 void hash_for_base(node::Node& node, Revision revision,
                    archive::Question<std::optional<archive::BaseHash>>::Done done) {
-  const bool is_compacted = node.view()->compact_revision() >= revision;
-  node.hash_kv(is_compacted ? Revision(0) : revision, 0,
-               [revision, done = std::move(done)](const auto& result) mutable {
-                 if (!result || result->hash_revision != revision) return done(std::nullopt);
-                 done(archive::BaseHash{result->hash, result->compact_revision});
-               });
+  node.compute_hash_kv(revision, 0, [done = std::move(done)](const auto& result) mutable {
+    if (!result) return done(std::nullopt);
+    done(archive::BaseHash{result->hash, result->compact_revision});
+  });
 }
 
 }  // namespace
