@@ -196,11 +196,11 @@ Status CaDirectory::add(const std::string& name,
                              "get a new key",
                              tree_->directory(), name));
   }
-  const Authority& issuer = issuer_for_new(!subjects.front().second.hosts.empty());
   Holder holder{name, true, {}};
   for (const auto& [stem, subject] : subjects) {
     const std::string key = new_key();
     const std::string path = name + '/' + stem;
+    const Authority& issuer = issuer_for_new(!subject.hosts.empty());
     TRY_ASSIGN(Certificate certificate, issuer.issue(subject, key, period_));
     record(name, certificate);
     TRY(tree_->create_key(path + ".key", key));
@@ -229,26 +229,24 @@ Status CaDirectory::add_client(const std::string& name) {
   return add(name, {{name, {has_user ? former->certificate.common_name : name}}});
 }
 
-// Without `issuer`, each certificate keeps its own.
-Status CaDirectory::reissue(Holder& holder, const Authority* issuer) {
-  for (auto& [path, certificate] : holder.files) {
-    const Authority* const former = issuer_of(certificate);
-    if (former == issuer) continue;
-    record(holder.name, certificate);
-    TRY_ASSIGN(certificate, (issuer != nullptr ? issuer : former)->renew(certificate, period_));
-    record(holder.name, certificate);
-    TRY_ASSIGN(std::string old_text, tree_->read(path));
-    auto new_text = with_first_certificate(std::move(old_text), certificate);
-    if (!new_text) return in_file(*tree_, path, new_text.error());
-    tree_->write(path, std::move(*new_text));
-  }
-  hand_out(holder);
+Status CaDirectory::reissue(Holder& holder, Holder::File& file, const Authority& issuer) {
+  auto& [path, certificate] = file;
+  record(holder.name, certificate);
+  TRY_ASSIGN(certificate, issuer.renew(certificate, period_));
+  record(holder.name, certificate);
+  TRY_ASSIGN(std::string old_text, tree_->read(path));
+  auto new_text = with_first_certificate(std::move(old_text), certificate);
+  if (!new_text) return in_file(*tree_, path, new_text.error());
+  tree_->write(path, std::move(*new_text));
   return {};
 }
 
 Status CaDirectory::renew(const std::string& name) {
   TRY_ASSIGN(Holder* const holder, find(name));
-  return reissue(*holder, nullptr);
+  for (Holder::File& file : holder->files)
+    TRY(reissue(*holder, file, *issuer_of(file.certificate)));
+  hand_out(*holder);
+  return {};
 }
 
 Status CaDirectory::revoke(const std::string& name) {
@@ -273,10 +271,9 @@ Status CaDirectory::check_has_new_ca(bool of_members) const {
   std::vector<std::string> names;
   for (const Holder& holder : holders_) {
     const auto is_old = [&](const Holder::File& file) {
-      return !new_ca_->has_issued(file.certificate);
+      return file.certificate.may_serve == of_members && !new_ca_->has_issued(file.certificate);
     };
-    if (holder.is_member() == of_members && std::ranges::any_of(holder.files, is_old))
-      names.push_back(holder.name);
+    if (std::ranges::any_of(holder.files, is_old)) names.push_back(holder.name);
   }
   if (names.empty()) return {};
   return fail(Errc::kInvalid,
@@ -313,9 +310,12 @@ Status CaDirectory::rotate(RotationStep step) {
   if (step > kMembers) TRY(check_has_new_ca(true));
   if (step == kFinish) return finish_rotation();
   for (Holder& holder : holders_) {
-    if (holder.is_member() == (step == kClients)) continue;
-    if (step == kTrust) hand_out(holder);
-    if (step != kTrust) TRY(reissue(holder, &*new_ca_));
+    if (step == kTrust && holder.is_member()) hand_out(holder);
+    for (Holder::File& file : holder.files) {
+      if (step != (file.certificate.may_serve ? kMembers : kClients)) continue;
+      if (!new_ca_->has_issued(file.certificate)) TRY(reissue(holder, file, *new_ca_));
+      hand_out(holder);
+    }
   }
   return {};
 }

@@ -77,7 +77,7 @@ class CaDirectory {
   const Authority& issuer_for_new(bool is_member) const;
 
   Status add(const std::string& name, const std::vector<std::pair<std::string, Subject>>& subjects);
-  Status reissue(Holder& holder, const Authority* issuer);
+  Status reissue(Holder& holder, Holder::File& file, const Authority& issuer);
   void record(const std::string& name, const Certificate& certificate);
   void write_revocations();
   void hand_out(Holder& holder);

@@ -126,7 +126,7 @@ TEST_F(CaDirectoryTest, LocksNobodyOutWhoIsOneStepBehind) {
 TEST_F(CaDirectoryTest, RefusesAStepBeforeItsTurn) {
   EXPECT_FALSE(rotate(kClients));
   ASSERT_TRUE(rotate(kTrust));
-  EXPECT_TRUE(rotate(kMembers).error().detail.contains("app; take the step 'clients'"));
+  EXPECT_TRUE(rotate(kMembers).error().detail.contains("app, m; take the step 'clients'"));
   ASSERT_TRUE(rotate(kClients));
   EXPECT_TRUE(rotate(kFinish).error().detail.contains("m; take the step 'members'"));
 }

@@ -1,5 +1,7 @@
 #include "pki/names.h"
 
+#include <arpa/inet.h>
+
 #include <algorithm>
 #include <array>
 
@@ -32,13 +34,22 @@ bool is_host_name(std::string_view text) {
          labels.back().find_first_not_of("0123456789") != std::string_view::npos;
 }
 
+// Certificates give an IPv6 address back in this spelling.
+std::string canonical_ip(const std::string& address) {
+  in6_addr bytes{};
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  if (::inet_pton(AF_INET6, address.c_str(), &bytes) != 1) return address;
+  return ::inet_ntop(AF_INET6, &bytes, text.data(), text.size());
+}
+
 Result<std::string> parse_address(std::string_view typed) {
   const bool has_brackets = typed.starts_with('[') && typed.ends_with(']');
   std::string address = base::lower_case(has_brackets ? typed.substr(1, typed.size() - 2) : typed);
   const bool is_ip = !address.contains('\0') && base::is_ip_address(address);
   if (is_ip && address.find_first_not_of("0.:") == std::string::npos)
     return fail(Errc::kInvalid, "other hosts cannot reach the address " + address);
-  if (is_ip || is_host_name(address)) return address;
+  if (is_ip) return canonical_ip(address);
+  if (is_host_name(address)) return address;
   return fail(Errc::kInvalid, base::go_quote(typed) +
                                   " is not a host name or an IP address; give no scheme or port");
 }

@@ -123,7 +123,7 @@ Status revoke_certificates(const CertCall& call) {
     cli::print_line("# That host had the archive's key: see docs/operate/backup.md#rotate-the-key");
   cli::print_line(
       "# Members read the list if ETCD_CLIENT_CRL_FILE and ETCD_PEER_CRL_FILE name it.");
-  cli::print_line("# They refuse new connections. To end open ones, restart them one at a time.");
+  cli::print_line("# Members of Go's etcd keep open connections until you restart them.");
   return {};
 }
 
@@ -136,8 +136,9 @@ Status rotate_ca(const CertCall& call) {
   if (step + 1 != kRotationSteps.end()) {
     if (!std::ranges::all_of(call.directory.holders(), &pki::Holder::has_folder))
       cli::print_line("# Copy any other certificate of the old CA here, or it will be locked out.");
-    cli::print_line(text::format("# Once all files are in use, run: etcdutl cert rotate {} {}",
-                                 cli::shell_line({call.words[0]}), step[1]));
+    cli::print_line(
+        text::format("# Check with `etcdctl doctor`, then run: etcdutl cert rotate {} {}",
+                     cli::shell_line({call.words[0]}), step[1]));
   }
   return {};
 }
