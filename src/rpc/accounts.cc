@@ -5,7 +5,8 @@
 
 namespace etcd::rpc {
 
-std::shared_ptr<Account> Accounts::enter(Client client, std::chrono::nanoseconds now) {
+std::shared_ptr<Account> Accounts::enter(Client client, std::chrono::nanoseconds now,
+                                         const std::optional<std::string>& common_name) {
   const std::lock_guard lock(mutex_);
   const auto [found, is_new] = entries_.try_emplace(client.id);
   Entry& entry = found->second;
@@ -15,6 +16,7 @@ std::shared_ptr<Account> Accounts::enter(Client client, std::chrono::nanoseconds
   } else if (entry.connections == 0) {
     departed_.erase(entry.place);
   }
+  if (common_name) entry.common_name = common_name;
   if (entry.connections++ == 0) ++connected_;
   return entry.account;
 }
@@ -49,6 +51,7 @@ void Accounts::add_to(ClientsUsage& sum, std::chrono::nanoseconds now) const {
   for (const auto& [id, entry] : entries_) {
     ClientUsage& to = sum.clients[id];
     to.client = entry.account->client;
+    if (entry.common_name) to.common_name = entry.common_name;
     to.connections += entry.connections;
     Usage usage = entry.account->usage();
     to.total += usage;

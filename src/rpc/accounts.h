@@ -11,6 +11,8 @@
 #include <list>
 #include <memory>
 #include <mutex>
+#include <optional>
+#include <string>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -22,6 +24,7 @@ namespace etcd::rpc {
 struct ClientUsage {
   Client client;
   std::size_t connections = 0;
+  std::optional<std::string> common_name = {};  // Of the certificate of a recent connection.
   Usage total = {};
   UsageRate rate = {};                                // over the last one or two periods
   std::vector<std::int64_t> requests_by_method = {};  // by Method::index
@@ -44,7 +47,8 @@ class Accounts {
       : methods_(methods), budget_(std::move(budget)) {}
 
   // Adds a connection to the client's account, which is created if necessary.
-  std::shared_ptr<Account> enter(Client client, std::chrono::nanoseconds now);
+  std::shared_ptr<Account> enter(Client client, std::chrono::nanoseconds now,
+                                 const std::optional<std::string>& common_name = {});
   void leave(const Account& account, std::chrono::nanoseconds now);
   // True if no two clients have been connected at the same time within the last two periods.
   bool has_one_client(std::chrono::nanoseconds now) const {
@@ -65,6 +69,7 @@ class Accounts {
   struct Entry {
     std::shared_ptr<Account> account;
     std::size_t connections = 0;
+    std::optional<std::string> common_name;
     Reading older;  // Rates are measured from here.
     Reading newer;
     std::list<std::uint64_t>::iterator place = {};  // in departed_, if there is no connection

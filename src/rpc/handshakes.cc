@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/url.h"
+#include "rpc/client.h"
 #include "rpc/tls_channel.h"
 #include "tls/address_check.h"
 
@@ -60,12 +61,14 @@ class Handshakes::HalfOpen {
 
   // What the name service has made of its certificate.
   void names_checked(const Status& outcome) {
-    if (!outcome) return refuse(outcome.error().detail);
+    if (!outcome) return refuse(outcome.error().detail, tls::Rejection::kNotAllowed);
     establish();
   }
 
  private:
   enum class Stage : std::uint8_t { kFirstBytes, kHandshake, kNames, kLingering };
+
+  std::string host() const { return std::string(host_of_peer(peer_->address)); }
 
   void on_ready() {
     owner_.by_silence_.splice(owner_.by_silence_.end(), owner_.by_silence_, place_);
@@ -113,7 +116,7 @@ class Handshakes::HalfOpen {
       case tls::Session::Outcome::kWantsInput: return watch(EPOLLIN);
       case tls::Session::Outcome::kWantsOutput: return watch(EPOLLOUT);
       case tls::Session::Outcome::kEnded:
-      case tls::Session::Outcome::kFailed: return refuse(session_->error());
+      case tls::Session::Outcome::kFailed: return refuse(session_->error(), session_->rejection());
     }
   }
 
@@ -140,12 +143,14 @@ class Handshakes::HalfOpen {
     peer->is_secure = true;
     if (session_->verified() != nullptr) peer->verified_common_name = session_->verified()->common_name;
     peer_ = std::move(peer);
+    how_->context->note_connected(*session_, host());
     unwatch();
     tell(tls_channel(std::move(socket_), std::move(session_)));
   }
 
   // The reason may still be on its way, and closing with input unread would destroy it there.
-  void refuse(std::string_view why) {
+  void refuse(std::string_view why, tls::Rejection cause = tls::Rejection::kOther) {
+    how_->context->note_rejected(session_.get(), host(), cause);
     log_refusal(why);
     const bool is_gone = why == kEnd || why == kTimeout;
     session_.reset();  // `why` may be its own

@@ -66,7 +66,9 @@ void HttpClientCall::on_reached(Dialing::Reached reached, const std::string& hos
   dialing_.reset();
   if (tls == nullptr) return use(socket_channel(std::move(reached.socket)));
   const auto place = base::split_host_port(host);
-  auto session = tls->connect(reached.socket.get(), place ? place->host : host);
+  tls_ = tls;
+  server_name_ = place ? place->host : host;
+  auto session = tls->connect(reached.socket.get(), server_name_);
   session_ = session.get();
   use(tls_channel(std::move(reached.socket), std::move(session)));
 }
@@ -150,6 +152,7 @@ bool HttpClientCall::finish_connecting() {
 bool HttpClientCall::finish_handshake() {
   switch (session_->handshake()) {
     case tls::Session::Outcome::kDone:
+      tls_->note_connected(*session_, server_name_);
       server_certificate_ = std::exchange(session_, nullptr)->shown();
       return true;
     case tls::Session::Outcome::kWantsInput: watch(EPOLLIN); break;

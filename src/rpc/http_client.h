@@ -109,6 +109,8 @@ class HttpClientCall {
   std::optional<tls::Certificate> server_certificate_;
   std::unique_ptr<Channel> channel_;  // from then on, until the call has ended
   tls::Session* session_ = nullptr;   // channel_'s, until its handshake is done
+  std::shared_ptr<tls::Context> tls_;  // The session's.
+  std::string server_name_;
   Timer timer_;
   bool connected_ = false;  // and ready to be written to
   std::int64_t reached_ns_ = 0;  // when the connection was there; 0: not yet

@@ -181,15 +181,16 @@ void Shard::set_turn_length() {
                                                            : Turns::Company::kSeveralClients);
 }
 
-std::shared_ptr<Account> Shard::enter(Client client) {
-  auto account = accounts_.enter(std::move(client), pass_time());
+std::shared_ptr<Account> Shard::enter(Client client, const Peer* peer) {
+  auto account = accounts_.enter(std::move(client), pass_time(),
+                                 peer != nullptr ? peer->verified_common_name : std::nullopt);
   set_turn_length();
   return account;
 }
 
 std::shared_ptr<TurnQueue> Shard::connect_client(const Peer& peer) {
   Client client = Client::of(peer.verified_common_name.value_or(""), host_of_peer(peer.address));
-  return std::make_shared<TurnQueue>(turns_, enter(std::move(client)));
+  return std::make_shared<TurnQueue>(turns_, enter(std::move(client), &peer));
 }
 
 void Shard::disconnect_client(TurnQueue& connection) {
@@ -204,7 +205,8 @@ void Shard::set_client_name(Exchange& exchange, std::string_view name) {
   if (connection.is_closed()) return;
   if (connection.account()->client.name != name) {
     accounts_.leave(*connection.account(), pass_time());
-    connection.move_to(enter(Client::of(name, origin.account->client.host)));
+    connection.move_to(
+        enter(Client::of(name, origin.account->client.host), exchange.info.peer.get()));
   }
   if (origin.account == connection.account()) return;
   if (exchange.counted_bytes) {

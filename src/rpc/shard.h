@@ -115,7 +115,7 @@ class Shard : public std::enable_shared_from_this<Shard> {
   void post_drain();
   void settle(UnaryExchange* exchange);
   std::chrono::nanoseconds pass_time() const { return std::chrono::nanoseconds(now_ns()); }
-  std::shared_ptr<Account> enter(Client client);
+  std::shared_ptr<Account> enter(Client client, const Peer* peer);
   void set_turn_length();
 
   std::shared_ptr<const ServerParts> parts_;

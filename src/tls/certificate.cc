@@ -89,7 +89,11 @@ Certificate describe(const X509* certificate) {
   Certificate described{
       .common_name = text_in_name(X509_get_subject_name(certificate), NID_commonName),
       .dns_names = {},
-      .ip_addresses = {}};
+      .ip_addresses = {},
+      .issuer = text_in_name(X509_get_issuer_name(certificate), NID_commonName),
+      .fingerprint = fingerprint_of(certificate)};
+  if (described.issuer.empty())
+    described.issuer = text_in_name(X509_get_issuer_name(certificate), NID_organizationName);
   if (std::tm expires{}; ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &expires) == 1)
     described.expires_s = ::timegm(&expires);
   if (X509_get_version(certificate) < X509_VERSION_3) return described;
@@ -109,6 +113,13 @@ Certificate describe(const X509* certificate) {
 void ignore_key_usage(X509* certificate) {
   const int at = X509_get_ext_by_NID(certificate, NID_key_usage, -1);
   if (at >= 0) X509_EXTENSION_free(X509_delete_ext(certificate, at));
+}
+
+std::string fingerprint_of(const X509* certificate) {
+  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
+  unsigned int size = 0;
+  X509_digest(certificate, EVP_sha256(), digest.data(), &size);
+  return {reinterpret_cast<const char*>(digest.data()), size};
 }
 
 std::string serial_of(const X509* certificate) { return bytes_of(X509_get0_serialNumber(certificate)); }

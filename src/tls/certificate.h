@@ -19,6 +19,8 @@ struct Certificate {
   std::vector<std::string> dns_names;
   std::vector<std::string> ip_addresses;  // "127.0.0.1", "::1"
   std::int64_t expires_s = 0;             // It counts from 1970, and is 0 if it is unreadable.
+  std::string issuer = {};                // Its common name, or else its organization.
+  std::string fingerprint = {};           // The bytes of its SHA-256.
 };
 
 Certificate describe(const X509* certificate);
@@ -28,6 +30,7 @@ std::string text_in_name(const X509_NAME* name, int kind);
 // with TLS 1.2 OpenSSL refuses an ECDSA key without digitalSignature there, which Go does not ask
 // for. What is sent of the certificate stays as it was.
 void ignore_key_usage(X509* certificate);
+std::string fingerprint_of(const X509* certificate);
 // Big-endian, without leading zeros.
 std::string serial_of(const X509* certificate);
 

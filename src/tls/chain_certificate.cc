@@ -3,7 +3,6 @@
 #include <openssl/err.h>
 
 #include <algorithm>
-#include <array>
 #include <ctime>
 #include <utility>
 
@@ -231,13 +230,6 @@ Status read_extensions(const X509* certificate, ChainCertificate& out) {
 }
 
 // ---- The rest of a certificate
-
-std::string fingerprint_of(const X509* certificate) {
-  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-  unsigned int size = 0;
-  X509_digest(certificate, EVP_sha256(), digest.data(), &size);
-  return std::string(view(digest.data(), size));
-}
 
 std::string label_of(const X509* certificate) {
   const X509_NAME* const subject = X509_get_subject_name(certificate);

@@ -8,6 +8,9 @@
 #include "base/url.h"
 #include "tls/certificate.h"
 #include "tls/loaded.h"
+#include "tls/roster.h"
+#include "tls/socket_bio.h"
+#include "tls/standing.h"
 
 namespace etcd::tls {
 
@@ -35,8 +38,15 @@ struct Context::Stamp {
   friend bool operator==(const Stamp&, const Stamp&) = default;
 };
 
-Context::Context(Role role, Settings settings, Events events, base::Clock& clock, base::Logger& logger)
-    : role_(role), settings_(std::move(settings)), events_(std::move(events)), clock_(clock), logger_(logger) {}
+Context::Context(Role role, Settings settings, Events events, base::Clock& clock,
+                 base::Logger& logger)
+    : role_(role),
+      settings_(std::move(settings)),
+      events_(std::move(events)),
+      clock_(clock),
+      logger_(logger),
+      roster_(std::make_shared<Roster>(role == Role::kServer ? Role::kClient : Role::kServer, clock,
+                                       logger)) {}
 
 Context::~Context() = default;
 
@@ -68,6 +78,30 @@ std::unique_ptr<Session> Context::connect(int fd, std::string server_name) {
   }
   session->expected_name_ = std::move(server_name);
   return session;
+}
+
+// Nothing asks which servers a client has met, so only a revocation needs them listed.
+void Context::note_connected(Session& session, std::string host) {
+  auto chain = std::move(session.chain_);
+  if (chain == nullptr || (role_ == Role::kClient && settings_.crl_file.empty())) return;
+  const std::lock_guard lock(mutex_);
+  session.listing_ = roster_->add(
+      {session.socket_->fd, std::move(host), *session.shown_, std::move(chain)}, *loaded_);
+}
+
+void Context::note_rejected(const Session* session, const std::string& host, Rejection cause) {
+  if (events_.rejected) events_.rejected(cause);
+  if (cause == Rejection::kOther || session == nullptr) return;
+  roster_->add_rejected(host, session->shown().value_or(Certificate{}), cause);
+}
+
+Census Context::census() {
+  std::unique_lock lock(mutex_);
+  const std::shared_ptr<const Loaded> files = loaded_;
+  lock.unlock();
+  Census census = census_of(*files, role_);
+  roster_->add_to(census);
+  return census;
 }
 
 std::shared_ptr<const Loaded> Context::current() {
@@ -104,6 +138,7 @@ void Context::refresh() {
     loaded_ = std::move(*loaded);
     failed_ = false;
     logger_.info("reloaded TLS files", {{"use", use}, {"files", files}});
+    roster_->judge_again(*loaded_);
     if (events_.reloaded) events_.reloaded();
     tell_expiry();
     return;

@@ -20,6 +20,27 @@ namespace {
 
 Session* session_of(const SSL* ssl) { return static_cast<Session*>(SSL_get_app_data(ssl)); }
 
+Rejection rejection_for(int verify_code) {
+  switch (verify_code) {
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY: return Rejection::kUnknownCa;
+    case X509_V_ERR_CERT_HAS_EXPIRED: return Rejection::kExpired;
+    case X509_V_ERR_CERT_REVOKED: return Rejection::kRevoked;
+    default: return Rejection::kNotAllowed;
+  }
+}
+
+// OpenSSL's clients send "decrypt error" if they trust another CA of the same name.
+Rejection rejection_for_last_error() {
+  const int reason = ERR_GET_REASON(ERR_peek_error());
+  if (reason == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE) return Rejection::kNoCertificate;
+  const int alert = reason - SSL_AD_REASON_OFFSET;
+  const bool is_about_certificate =
+      (alert >= SSL_AD_BAD_CERTIFICATE && alert <= SSL_AD_CERTIFICATE_UNKNOWN) ||
+      alert == SSL_AD_UNKNOWN_CA || alert == SSL_AD_DECRYPT_ERROR;
+  return has_received_alert() && is_about_certificate ? Rejection::kRefusedByClient
+                                                      : Rejection::kOther;
+}
+
 }  // namespace
 
 void Session::FreeSsl::operator()(SSL* ssl) const { SSL_free(ssl); }
@@ -105,7 +126,9 @@ Session::Outcome Session::outcome_of(int result) {
       break;
     default:
       if (!broken_) error_code_ = has_received_alert() ? Errc::kRefused : Errc::kInvalid;
-      if (error_.empty()) error_ = take_error();
+      if (!error_.empty()) break;
+      rejection_ = rejection_for_last_error();
+      error_ = take_error();
       break;
   }
   broken_ = true;
@@ -145,6 +168,7 @@ bool Session::verify(X509_STORE_CTX* store) {
   if (!is_allowed())
     return refuse(store, X509_V_ERR_CERT_REJECTED, "client certificate authentication failed");
   verified_ = true;
+  chain_ = std::make_shared<const ShownChain>(X509_STORE_CTX_get0_untrusted(store));
   return true;
 }
 
@@ -161,6 +185,7 @@ bool Session::is_allowed() const {
 bool Session::refuse(X509_STORE_CTX* store, int code, std::string why) {
   X509_STORE_CTX_set_error(store, code);
   error_ = std::move(why);
+  rejection_ = rejection_for(code);
   return false;
 }
 

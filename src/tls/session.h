@@ -15,6 +15,7 @@
 
 #include "base/error.h"
 #include "tls/certificate.h"
+#include "tls/rejection.h"
 
 typedef struct ssl_st SSL;
 typedef struct x509_store_ctx_st X509_STORE_CTX;
@@ -22,6 +23,7 @@ typedef struct x509_store_ctx_st X509_STORE_CTX;
 namespace etcd::tls {
 
 struct Loaded;
+class ShownChain;
 struct Socket;
 
 class Session {
@@ -60,6 +62,8 @@ class Session {
   // The kind of that failure: kTruncated at the end of the input, kIo if the socket has failed,
   // kRefused after an alert from the other end, and kInvalid for any other fault in TLS.
   Errc error_code() const { return error_code_; }
+  // The cause of that failure, if a server's handshake has failed.
+  Rejection rejection() const { return rejection_; }
   // What the other end has shown, verified or not: for logs.
   const std::optional<Certificate>& shown() const { return shown_; }
   // The same if it was verified.
@@ -96,6 +100,9 @@ class Session {
   bool broken_ = false;
   Errc error_code_ = Errc::kTruncated;
   std::string error_;
+  Rejection rejection_ = Rejection::kOther;
+  std::shared_ptr<const ShownChain> chain_;  // From its verification until the context has it.
+  std::shared_ptr<void> listing_;            // See Roster::add().
 };
 
 }  // namespace etcd::tls

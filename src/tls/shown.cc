@@ -45,9 +45,9 @@ Result<Shown> read(const STACK_OF(X509)* shown, const std::string& from) {
   return all;
 }
 
-std::optional<Refusal> revocation(const X509* certificate, const ShownRules& rules) {
+std::optional<Refusal> revocation(const X509* certificate, const Revoked& revoked) {
   const std::string serial = serial_of(certificate);
-  if (!rules.revoked.contains(serial)) return std::nullopt;
+  if (!revoked.contains(serial)) return std::nullopt;
   return Refusal{X509_V_ERR_CERT_REVOKED,
                  "transport: certificate serial " + base::to_hex(serial) + " revoked"};
 }
@@ -75,13 +75,18 @@ std::optional<Refusal> judge_shown(const STACK_OF(X509)* shown, const ShownRules
     return Refusal{code_of(verdict.kind, rules.is_from_client),
                    "tls: failed to verify certificate: " + verdict.fault};
   }
-  if (rules.revoked.empty()) return std::nullopt;
-  for (int i = 0; i < sk_X509_num(shown); ++i) {
-    if (auto refusal = revocation(sk_X509_value(shown, i), rules)) return refusal;
-  }
+  if (auto refusal = find_revoked(shown, rules.revoked)) return refusal;
   const ChainCertificate& trusted = *verdict.chain.back();
-  return is_revoked_by_issuer(trusted, rules.revoked) ? revocation(trusted.x509, rules)
-                                                      : std::nullopt;
+  if (is_revoked_by_issuer(trusted, rules.revoked)) return revocation(trusted.x509, rules.revoked);
+  if (rules.on_accepted) rules.on_accepted(trusted);
+  return std::nullopt;
+}
+
+std::optional<Refusal> find_revoked(const STACK_OF(X509)* shown, const Revoked& revoked) {
+  for (int i = 0; i < sk_X509_num(shown); ++i) {
+    if (auto refusal = revocation(sk_X509_value(shown, i), revoked)) return refusal;
+  }
+  return std::nullopt;
 }
 
 }  // namespace etcd::tls

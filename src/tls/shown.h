@@ -22,14 +22,34 @@ struct Refusal {
 // revoked it.
 using Revoked = std::map<std::string, std::set<std::string, std::less<>>, std::less<>>;
 
+// A copy of the certificates that one end has sent, its own first. Any thread may read it.
+class ShownChain {
+ public:
+  // `certificates` may be null.
+  explicit ShownChain(STACK_OF(X509)* certificates)
+      : stack_(certificates != nullptr ? X509_chain_up_ref(certificates) : sk_X509_new_null()) {}
+  ~ShownChain() { sk_X509_pop_free(stack_, X509_free); }
+  ShownChain(const ShownChain&) = delete;
+  ShownChain& operator=(const ShownChain&) = delete;
+
+  STACK_OF(X509)* get() const { return stack_; }
+
+ private:
+  STACK_OF(X509)* const stack_;
+};
+
 struct ShownRules {
   const Certificates& trusted;
   const Revoked& revoked;
   bool is_from_client = false;
   std::string name_fault = {};  // why the first one is not valid for the dialled host; empty: it is
+  // If they are accepted, it gets the trusted certificate at which their chain ends.
+  std::function<void(const ChainCertificate& ca)> on_accepted = {};
 };
 
 // The first of `shown` is the peer's own certificate. Returns nothing if they are accepted.
 std::optional<Refusal> judge_shown(const STACK_OF(X509)* shown, const ShownRules& rules);
+// Returns nothing unless one of them is revoked. It does not verify them.
+std::optional<Refusal> find_revoked(const STACK_OF(X509)* shown, const Revoked& revoked);
 
 }  // namespace etcd::tls
