@@ -232,6 +232,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} could not load a changed certificate or key; the previous one is still in use."
           action: "The log names the file and the reason. Replace the file with a correct one."
+      - alert: EtcdHandshakesRejected
+        expr: increase(etcdpp_tls_rejected_handshakes_total{cause!~"other|revoked"}[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.use }} port of {{ $labels.instance }} keeps rejecting TLS handshakes: {{ $labels.cause }}."
+          action: "Run 'etcdctl doctor', which names the clients."
       - alert: EtcdCertificateExpires
         expr: etcdpp_tls_certificate_expiry_time_seconds - time() < 7 * 86400
         labels: {severity: warning}

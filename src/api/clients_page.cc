@@ -5,6 +5,7 @@
 #include <tuple>
 #include <vector>
 
+#include "api/certificate_lists.h"
 #include "base/escaped_text.h"
 #include "base/json_writer.h"
 #include "mvcc/key_groups.h"
@@ -68,7 +69,8 @@ void append_methods(base::JsonWriter& json, const rpc::ClientUsage& usage,
   json.end_object();
 }
 
-void write_clients(base::JsonWriter& json, const rpc::Server& server) {
+void write_clients(base::JsonWriter& json, const rpc::Server& server,
+                   const CertificateLists& certificates) {
   rpc::ClientsUsage all = server.clients();
   // A client whose writes wait for its window causes more work than the loops see.
   const auto rows = busiest_first(all.clients, [](const rpc::ClientUsage& usage) {
@@ -80,6 +82,8 @@ void write_clients(base::JsonWriter& json, const rpc::Server& server) {
     row.field("name", base::escaped_text(usage.client.name));
     row.field("host", usage.client.host);
     row.field("connections", usage.connections);
+    if (usage.common_name)
+      certificates.write_for_client(row, usage.client.host, *usage.common_name);
     row.key("total");
     append_usage(row, usage.total);
     row.key("per_second");
@@ -130,8 +134,10 @@ void write_busy_keys(base::JsonWriter& json, const Context& context) {
 std::string clients_json(const Context& context, const rpc::Server& server) {
   base::JsonWriter json;
   json.begin_object();
-  write_clients(json, server);
+  const CertificateLists certificates(context);
+  write_clients(json, server, certificates);
   write_busy_keys(json, context);
+  certificates.write(json);
   return json.end_object().take();
 }
 

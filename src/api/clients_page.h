@@ -1,5 +1,5 @@
-// /debug/clients: what each client has used of this member, and the busiest prefixes and keys.
-// docs/internals/pages.md describes its JSON.
+// /debug/clients: what each client has used of this member, the busiest prefixes and keys, and the
+// certificates. docs/internals/pages.md describes its JSON.
 #pragma once
 
 #include <cstddef>

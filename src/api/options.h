@@ -15,6 +15,10 @@
 #include "node/peers/ask_peer.h"
 #include "rpc/http.h"
 
+namespace etcd::tls {
+class Context;
+}
+
 namespace etcd::trace {
 class Tracer;
 }
@@ -43,11 +47,17 @@ struct PeerAccess {
   node::AskPeer ask = {};
 };
 
+struct TlsUse {
+  std::string name;  // It is "client", "peer" or "peer-dial".
+  std::shared_ptr<tls::Context> context;
+};
+
 // Runs a job on a thread of its kind, oldest job first, until the Api is destroyed.
 using RunElsewhere = std::function<void(base::UniqueFunction<void()> job)>;
 
 struct Options {
   PeerAccess peers = {};
+  std::vector<TlsUse> tls_uses = {};  // For /debug/clients.
   bool is_replica = false;            // --replica: as a learner, the member serves all calls.
   bool strict_reconfig_check = true;  // --strict-reconfig-check
   std::size_t max_txn_ops = 128;      // --max-txn-ops

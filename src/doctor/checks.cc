@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/time_text.h"
 #include "cluster/member.h"
 
 namespace etcd::doctor {
@@ -20,6 +21,11 @@ std::string in_words(const std::vector<std::string>& items) {
   for (std::size_t i = 0; i < items.size(); ++i)
     text += (i == 0 ? "" : i + 1 == items.size() ? " and " : ", ") + items[i];
   return text;
+}
+
+std::string expiry_in_words(const Facts& facts, std::int64_t expires_s) {
+  return (expires_s <= facts.time_s ? " expired at " : " expires at ") +
+         base::utc_time(expires_s * 1'000'000'000).substr(0, 19) + "Z.";
 }
 
 std::string rounded(Duration duration) {

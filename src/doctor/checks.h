@@ -72,6 +72,15 @@ Findings check_cas(const Facts& facts);
 Findings check_archive(const Facts& facts);
 Findings check_fsync(const Facts& facts);
 
+// These are in tls_checks.cc.
+Findings check_rejected(const Facts& facts);
+Findings check_client_certificates(const Facts& facts);
+Findings check_peer_certificates(const Facts& facts);
+Findings check_rotation(const Facts& facts);
+Findings check_peer_port(const Facts& facts);
+// Returns a sentence while the members trust several CAs for their clients.
+std::vector<std::string> describe_rotation(const Facts& facts);
+
 // These are in settings_checks.cc.
 Findings check_key_usages(const Facts& facts);
 Findings check_peer_urls(const Facts& facts);
@@ -90,6 +99,8 @@ std::string label_of(const MemberFacts& member);
 std::string label_of(const Facts& facts, std::uint64_t id);
 // Returns "a", "a and b" or "a, b and c".
 std::string in_words(const std::vector<std::string>& items);
+// Returns " expires at TIME." or " expired at TIME.".
+std::string expiry_in_words(const Facts& facts, std::int64_t expires_s);
 // Returns "0.4 ms", "31 ms" or "2.5 s".
 std::string rounded(Duration duration);
 

@@ -4,7 +4,6 @@
 #include <set>
 
 #include "base/go_text.h"
-#include "base/time_text.h"
 #include "cluster/full_disks.h"
 #include "doctor/checks.h"
 
@@ -159,11 +158,6 @@ std::string compaction_advice(const Facts& facts) {
   const std::string where = is_set_anywhere ? in_words(unset) + ", too" : "all members";
   return is_unknown ? "Make sure that --auto-compaction-retention is set on " + where + "."
                     : "Set --auto-compaction-retention on " + where + ".";
-}
-
-std::string expiry_in_words(const Facts& facts, std::int64_t expires_s) {
-  return (expires_s <= facts.time_s ? " expired at " : " expires at ") +
-         base::utc_time(expires_s * 1'000'000'000).substr(0, 19) + "Z.";
 }
 
 // The users of the CAs that expire at one time.

@@ -21,6 +21,7 @@ enum class Needs : std::uint8_t {
   kHash,
   kQuota,
   kPages,
+  kTlsLists,
   kMetrics,  // All later ones need the metrics, too.
   kLinks,
   kOwnMetrics,
@@ -57,6 +58,15 @@ std::vector<Check> all_checks() {
       {"certificates", check_certificates, Needs::kMetrics, {}, may_use_tls},
       {"ca-certificates", check_cas, Needs::kCas, {}, may_use_tls},
       {"key-usage", check_key_usages, Needs::kOwnMetrics, {}, may_use_tls},
+      {"rejected", check_rejected, Needs::kTlsLists, {}, may_use_tls},
+      {"client-certificates", check_client_certificates, Needs::kTlsLists, {}, may_use_tls},
+      {"peer-certificates",
+       check_peer_certificates,
+       Needs::kTlsLists,
+       {"certificates", "ca-certificates", "key-usage"},
+       may_use_tls},
+      {"rotation", check_rotation, Needs::kTlsLists, {}, may_use_tls},
+      {"peer-port", check_peer_port, Needs::kTlsLists, {}, may_use_tls},
       {"condition", check_conditions, Needs::kNothing},
       {"endpoints", check_endpoints, Needs::kNothing, {"login"}},
       {"quorum", check_quorum, Needs::kState},
@@ -140,7 +150,12 @@ std::string obstacle_in_metrics(Needs needs, const MemberFacts& member) {
 
 // Returns why the check cannot look at a member that answers; an empty text if it can.
 std::string obstacle_for(Needs needs, const Facts& facts, const MemberFacts& member) {
-  if (needs == Needs::kPages && !member.pages) return "no debug pages: " + member.pages_error;
+  if ((needs == Needs::kPages || needs == Needs::kTlsLists) && !member.pages)
+    return "no debug pages: " + member.pages_error;
+  if (needs == Needs::kTlsLists && !member.pages->tls) return "it does not list certificates";
+  if (needs == Needs::kTlsLists &&
+      std::ranges::any_of(member.pages->tls->uses, &TlsUseFacts::omitted))
+    return "it knows more certificates than it lists";
   if (needs == Needs::kHash && !member.hash) return "HashKV failed; it needs the role root";
   if (needs == Needs::kHash && !has_comparable_hash(facts, member))
     return "no other hash has the same compaction; try again";
@@ -230,6 +245,7 @@ Diagnosis diagnose(const Facts& facts) {
     }
   }
   diagnosis.notes = describe_sites(facts);
+  diagnosis.notes.append_range(describe_rotation(facts));
   std::ranges::stable_sort(diagnosis.findings, {}, &Finding::severity);
   return diagnosis;
 }

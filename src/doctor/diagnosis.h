@@ -35,7 +35,7 @@ struct Diagnosis {
   std::vector<std::string> passed;
   std::vector<SkippedCheck> skipped;
   std::vector<std::string> unexamined;  // No check has looked at these members.
-  std::vector<std::string> notes = {};  // They describe a sound witness, and sound replicas.
+  std::vector<std::string> notes = {};  // They describe a witness, replicas and a rotation.
 
   bool has_problem() const {
     return !findings.empty() && findings.front().severity == Severity::kProblem;

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "doctor/limits.h"
+#include "doctor/tls_facts.h"
 
 namespace etcd::doctor {
 
@@ -181,6 +182,7 @@ struct DebugPages {
   std::vector<LateWatch> watches = {};   // The watch that is furthest behind is first.
   std::vector<PrefixSize> prefixes = {};
   std::int64_t history_percent = 0;  // A compaction would free about this share of the database.
+  std::optional<TlsFacts> tls = {};
 };
 
 struct KeySpaceHash {

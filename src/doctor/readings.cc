@@ -456,6 +456,7 @@ Result<DebugPages> debug_pages_of(const DebugBodies& bodies) {
     TRY(read_count(row, "bytes", prefix.bytes));
   }
   TRY_ASSIGN(pages.history_percent, history_percent_in(bodies.space));
+  TRY_ASSIGN(pages.tls, tls_facts_in(bodies.clients));
   return pages;
 }
 

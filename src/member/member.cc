@@ -216,6 +216,7 @@ Status Member::open_api() {
   TRY_ASSIGN(const api::Tokens::Options tokens, token_options(config_.security));
   TRY_ASSIGN(options.tokens, api::Tokens::open(tokens, {metrics_, clock_, logger_, &files_}));
   options.peers = peer_side_.access();
+  options.tls_uses = uses_of(tls_, config_);
   options.pprof = process_.pprof;
   if (request_log_) {
     options.log_request = std::bind_front(&RequestLog::add, request_log_.get());

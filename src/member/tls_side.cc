@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <utility>
 
 #include "base/data_files.h"
 #include "rpc/socket_address.h"
@@ -78,6 +79,17 @@ void report_key_usage(const std::string& cert_file, tls::Role role,
                {"usage", role == tls::Role::kClient ? "clientAuth" : "serverAuth"}});
 }
 
+std::function<void(tls::Rejection)> rejection_counter(const std::string& use,
+                                                      base::Metrics& metrics) {
+  std::vector<base::Counter> by_cause;
+  for (const std::string_view cause : tls::kRejectionNames) {
+    by_cause.push_back(metrics.counter("etcdpp_tls_rejected_handshakes_total",
+                                       "The TLS handshakes that have failed, by their cause.",
+                                       {{"use", use}, {"cause", std::string(cause)}}));
+  }
+  return [by_cause](tls::Rejection cause) { by_cause.at(std::to_underlying(cause)).add(); };
+}
+
 // What clients or members share: where certificates come from, and how reloads are counted.
 class Opener {
  public:
@@ -107,6 +119,7 @@ class Opener {
     const auto failures = metrics_.counter("etcdpp_tls_reload_failures_total",
                                            "How often changed TLS files could not be used, and those before stayed.", labels);
     tls::Context::Events events{.reloaded = [reloads] { reloads.add(); }, .reload_failed = [failures] { failures.add(); }};
+    if (role == tls::Role::kServer) events.rejected = rejection_counter(use, metrics_);
     const bool has_dial_file = role == tls::Role::kClient && !settings.client_cert_file.empty();
     const tls::CaFiles files{has_dial_file ? settings.client_cert_file : settings.cert_file,
                              settings.trusted_ca_file};
@@ -221,6 +234,15 @@ void reload_changed_files(const TlsSide& side) {
   for (const auto& context : {side.clients, side.peers, side.dial_peers}) {
     if (context != nullptr) (void)context->accept(-1, {});
   }
+}
+
+std::vector<api::TlsUse> uses_of(const TlsSide& side, const Config& config) {
+  std::vector<api::TlsUse> uses;
+  if (side.clients != nullptr) uses.push_back({"client", side.clients});
+  if (!any_secure(config.member.listen_peer_urls)) return uses;
+  uses.push_back({"peer", side.peers});
+  uses.push_back({"peer-dial", side.dial_peers});
+  return uses;
 }
 
 std::vector<ListenPlace> listen_places(const Urls& urls) {

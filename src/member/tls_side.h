@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "api/options.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/log.h"
@@ -30,8 +31,12 @@ Result<TlsSide> open_tls(const Config& config, base::FileSystem& files, base::Me
                          base::Logger& logger);
 
 // Members keep their connections, so none may come that would load a renewed file. Without this
-// call, the metrics would keep the expiry of the previous one. It reads files.
+// call, the metrics would keep the expiry of the previous one, and a revocation would close no
+// connection. It reads files.
 void reload_changed_files(const TlsSide& side);
+
+// Returns the contexts that the member's URLs use.
+std::vector<api::TlsUse> uses_of(const TlsSide& side, const Config& config);
 
 // One socket may serve two URLs, one with TLS and one without.
 struct ListenPlace {

@@ -1,6 +1,7 @@
 #include "ctl/activity/client_lists.h"
 
 #include <algorithm>
+#include <array>
 #include <functional>
 #include <iterator>
 #include <string_view>
@@ -11,6 +12,7 @@
 #include "cli/output.h"
 #include "cli/quoting.h"
 #include "cli/terminal.h"
+#include "text/format.h"
 
 namespace etcd::ctl {
 
@@ -22,6 +24,7 @@ class RowFields {
   RowFields(const base::JsonReader& object, Status& status) : object_(object), status_(status) {}
 
   std::uint64_t number(std::string_view key) const { return read<std::uint64_t>(key); }
+  std::int64_t signed_number(std::string_view key) const { return read<std::int64_t>(key); }
   std::string text(std::string_view key) const { return read<std::string>(key); }
   bool flag(std::string_view key) const { return read<bool>(key); }
 
@@ -66,6 +69,8 @@ Result<ClientRow> read_client_row(const base::JsonReader& object) {
                  most_used_method(methods, status)},
                 rate.number("requests"),
                 rate.number("busy_us")};
+  if (const std::string expires = client.text("expires"); !expires.empty())
+    row.cells.append_range(std::array{client.text("issuer"), expires});
   TRY(status);
   return row;
 }
@@ -100,14 +105,50 @@ Result<ClientRow> read_watch_row(const base::JsonReader& object) {
   return row;
 }
 
-std::string_view json_key_of(ClientList list) {
+// Rejected handshakes rank first, then certificates that need attention, then the earliest expiry.
+Result<ClientRow> read_certificate_row(const base::JsonReader& object) {
+  Status status;
+  const RowFields fields(object, status);
+  const std::string name = fields.text("name");
+  const std::string cause = fields.text("cause");
+  const auto [urgency, state] = [&]() -> std::pair<std::uint64_t, std::string> {
+    if (!cause.empty()) return {3, text::format("{} rejected: {}", fields.number("count"), cause)};
+    if (fields.flag("is_revoked")) return {2, "revoked"};
+    if (!fields.text("fault").empty()) return {2, "could not connect again"};
+    if (fields.flag("has_older_ca")) return {1, "older CA"};
+    return {0, "valid"};
+  }();
+  constexpr std::uint64_t kAllTimes = std::uint64_t{1} << 40;
+  const auto expires_s = static_cast<std::uint64_t>(
+      std::clamp<std::int64_t>(fields.signed_number("expires_s"), 0, kAllTimes - 1));
+  ClientRow row{(urgency + 1) * kAllTimes - expires_s,
+                {fields.text("use"), (name.empty() ? "" : name + '@') + fields.text("host"),
+                 std::to_string(fields.number("connections")), fields.text("issuer"),
+                 fields.text("expires"), state}};
+  TRY(status);
+  return row;
+}
+
+Result<ClientRow> read_row(ClientList list, const base::JsonReader& object) {
   switch (list) {
-    case ClientList::kClients: return "clients";
-    case ClientList::kPrefixes: return "prefixes";
-    case ClientList::kKeys: return "keys";
+    case ClientList::kClients: return read_client_row(object);
+    case ClientList::kWatches: return read_watch_row(object);
+    case ClientList::kCertificates: return read_certificate_row(object);
+    case ClientList::kPrefixes:
+    case ClientList::kKeys: break;
+  }
+  return read_key_row(list, object);
+}
+
+std::vector<std::string_view> json_keys_of(ClientList list) {
+  switch (list) {
+    case ClientList::kClients: return {"clients"};
+    case ClientList::kPrefixes: return {"prefixes"};
+    case ClientList::kKeys: return {"keys"};
+    case ClientList::kCertificates: return {"rejected", "certificates"};
     case ClientList::kWatches: break;
   }
-  return "watches";
+  return {"watches"};
 }
 
 std::vector<std::string> headings_of(ClientList list) {
@@ -118,6 +159,8 @@ std::vector<std::string> headings_of(ClientList list) {
     case ClientList::kPrefixes:
       return {"member", "client", "method", "prefix", "calls", "keys", "bytes"};
     case ClientList::kKeys: return {"member", "key", "calls", "keys", "bytes"};
+    case ClientList::kCertificates:
+      return {"member", "port", "client", "conns", "issuer", "expires", "state"};
     case ClientList::kWatches: break;
   }
   return {"member", "client", "port", "key", "range end", "revisions behind", "unsent", "reading"};
@@ -125,15 +168,15 @@ std::vector<std::string> headings_of(ClientList list) {
 
 Result<std::vector<ClientRow>> read_rows(ClientList list, const MemberPage& page) {
   TRY_ASSIGN(const auto document, base::JsonReader::parse(page.body));
-  TRY_ASSIGN(const auto objects, document.objects(json_key_of(list)));
   std::vector<ClientRow> rows;
-  for (const base::JsonReader& object : objects) {
-    TRY_ASSIGN(ClientRow row, list == ClientList::kClients   ? read_client_row(object)
-                              : list == ClientList::kWatches ? read_watch_row(object)
-                                                             : read_key_row(list, object));
-    row.cells.insert(row.cells.begin(), page.name);
-    for (std::string& cell : row.cells) cell = cli::on_one_line(cell);
-    rows.push_back(std::move(row));
+  for (const std::string_view key : json_keys_of(list)) {
+    TRY_ASSIGN(const auto objects, document.objects(key));
+    for (const base::JsonReader& object : objects) {
+      TRY_ASSIGN(ClientRow row, read_row(list, object));
+      row.cells.insert(row.cells.begin(), page.name);
+      for (std::string& cell : row.cells) cell = cli::on_one_line(cell);
+      rows.push_back(std::move(row));
+    }
   }
   return rows;
 }
@@ -162,9 +205,13 @@ std::vector<ClientRow> merge_rows(ClientList list, std::vector<MemberPage>& page
 }
 
 std::string client_table(ClientList list, const std::vector<ClientRow>& rows) {
+  std::vector<std::string> headings = headings_of(list);
+  const auto has_certificate = [&](const auto& row) { return row.cells.size() > headings.size(); };
+  if (std::ranges::any_of(rows, has_certificate))
+    headings.insert(headings.end(), {"issuer", "expires"});
   std::vector<std::vector<std::string>> cells;
-  for (const ClientRow& row : rows) cells.push_back(row.cells);
-  return cli::table(headings_of(list), cells);
+  for (const ClientRow& row : rows) cells.emplace_back(row.cells).resize(headings.size());
+  return cli::table(headings, cells);
 }
 
 std::string missing_members(const std::vector<MemberPage>& pages) {

@@ -12,7 +12,7 @@ namespace etcd::ctl {
 
 using reach::MemberPage;
 
-enum class ClientList : std::uint8_t { kClients, kPrefixes, kKeys, kWatches };
+enum class ClientList : std::uint8_t { kClients, kPrefixes, kKeys, kWatches, kCertificates };
 
 // Returns the path of the page that has the list.
 std::string page_of(ClientList list);

@@ -9,8 +9,8 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using etcd::ctl::ClientList;
-  for (const ClientList list :
-       {ClientList::kClients, ClientList::kPrefixes, ClientList::kKeys, ClientList::kWatches}) {
+  for (const ClientList list : {ClientList::kClients, ClientList::kPrefixes, ClientList::kKeys,
+                                ClientList::kWatches, ClientList::kCertificates}) {
     std::vector<etcd::ctl::MemberPage> pages = {
         {.name = "m", .body = std::string(reinterpret_cast<const char*>(data), size)}};
     const auto rows = merge_rows(list, pages, 20);

@@ -23,6 +23,8 @@ Columns:
   WAITING              the client's queued requests; a flood shows here
   REQUESTS, ERRORS     totals
   MOSTLY               the method that the client has called most
+  ISSUER, EXPIRES      of the client's certificate
+  STATE                how a certificate would fare now, or why handshakes were rejected
   CALLS, KEYS, BYTES   estimates for a prefix or key in the last 10 to 20 s
   REVISIONS BEHIND     revisions whose events the watch has not received yet
   UNSENT               bytes that wait on the watch's stream
@@ -31,6 +33,7 @@ Columns:
 Examples:
   etcdctl clients
   etcdctl clients --by prefix --limit 5
+  etcdctl clients --by certificate
   etcdctl clients --watches)";
 
 struct ClientsOptions {
@@ -47,7 +50,8 @@ Answer<ClientList> chosen_list(const ClientsOptions& options) {
   if (options.by == "client") return ClientList::kClients;
   if (options.by == "prefix") return ClientList::kPrefixes;
   if (options.by == "key") return ClientList::kKeys;
-  return cli::bad_arguments("--by must be client, prefix or key");
+  if (options.by == "certificate") return ClientList::kCertificates;
+  return cli::bad_arguments("--by must be client, prefix, key or certificate");
 }
 
 std::string pages_as_json(const std::vector<MemberPage>& pages) {
@@ -98,8 +102,8 @@ cli::Command clients_command(Session& session) {
           .group = kClusterCommands,
           .flags = {{.name = "by",
                      .value = &options->by,
-                     .help = "what to list: client, prefix or key",
-                     .choices = {"client", "prefix", "key"}},
+                     .help = "what to list: client, prefix, key or certificate",
+                     .choices = {"client", "prefix", "key", "certificate"}},
                     {.name = "watches",
                      .value = &options->watches,
                      .help = "list the watches that are furthest behind"},

@@ -486,6 +486,24 @@ tests:
             exp_annotations:
               summary: "a could not load a changed certificate or key; the previous one is still in use."
               action: "The log names the file and the reason. Replace the file with a correct one."
+  - name: Reports a client that is locked out, but no scan and no health check
+    interval: 1m
+    input_series:
+      - series: 'etcdpp_tls_rejected_handshakes_total{job="etcd", instance="a", use="client", cause="unknown_ca"}'
+        values: 0 1 1 2 2 3 3 4 4 5 5 6 6 7
+      - series: 'etcdpp_tls_rejected_handshakes_total{job="etcd", instance="a", use="client", cause="no_certificate"}'
+        values: 0 200 400x11
+      - series: 'etcdpp_tls_rejected_handshakes_total{job="etcd", instance="a", use="client", cause="other"}'
+        values: 0+30x13
+    alert_rule_test:
+      - {alertname: EtcdHandshakesRejected, eval_time: 9m, exp_alerts: []}
+      - alertname: EtcdHandshakesRejected
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: etcd, instance: a, use: client, cause: unknown_ca}
+            exp_annotations:
+              summary: "The client port of a keeps rejecting TLS handshakes: unknown_ca."
+              action: "Run 'etcdctl doctor', which names the clients."
   - name: Warns seven days before a certificate expires
     interval: 1m
     input_series:

@@ -3,7 +3,7 @@ import { readFromAll } from './cluster.js';
 import { newestFirst, readClients, readRequests, readWatches } from './pages.js';
 
 /** @import { Cluster } from './cluster.js' */
-/** @import { Client } from './pages.js' */
+/** @import { Certificate, Client } from './pages.js' */
 /** @typedef {{ calls: number, bytes: number }} Sampled */
 
 /** @param {Client} client */
@@ -11,6 +11,13 @@ const loadOf = ({ per_second: rate }) => rate.busy_us + rate.waited_us;
 
 /** A row that moves many bytes ranks with one that has many calls. @param {Sampled} row */
 const weightOf = ({ calls, bytes }) => calls + bytes / 16_384;
+
+/** @param {Certificate} row */
+const urgencyOf = (row) => (row.cause ? 3 : row.fault ? 2 : Number(row.has_older_ca ?? false));
+
+/** @param {Certificate} a @param {Certificate} b */
+const mostUrgentFirst = (a, b) =>
+  urgencyOf(b) - urgencyOf(a) || (a.expires ?? '').localeCompare(b.expires ?? '');
 
 /**
  * Adds up the numbers in two objects of the same shape, at any depth.
@@ -67,8 +74,13 @@ export async function readActivity(cluster) {
   const clients = joined(({ usage }) => usage.clients);
   const prefixes = joined(({ usage }) => perSecond(usage.prefixes, usage.sampled_ms));
   const keys = joined(({ usage }) => perSecond(usage.keys, usage.sampled_ms));
+  const certificates = joined(({ usage }) => [
+    ...(usage.rejected ?? []),
+    ...(usage.certificates ?? []),
+  ]);
   return {
     gaps,
+    certificates: certificates.sort(mostUrgentFirst),
     clients: addedUp(clients, ({ client }) => client, loadOf),
     prefixes: addedUp(prefixes, (row) => [row.client, row.method, row.prefix].join('\n'), weightOf),
     keys: addedUp(keys, ({ key }) => key, weightOf),

@@ -9,6 +9,9 @@ import { get, POLL } from './api.js';
  *   busy_us: number, waited_us: number }} Usage
  * @typedef {{ client: string, connections: number, methods: Record<string, number>, total: Usage,
  *   per_second: Usage }} Client
+ * @typedef {{ use: string, host: string, name?: string, issuer?: string, expires?: string,
+ *   connections?: number, fault?: string, has_older_ca?: boolean, is_revoked?: boolean,
+ *   cause?: string, count?: number }} Certificate
  * @typedef {{ calls: number, keys: number, bytes: number }} Load
  * @typedef {{ client: string, key: string, range_end: string, revisions_behind: number,
  *   unsent_bytes: number, stopped_reading: boolean }} Watch
@@ -39,7 +42,8 @@ export const readSpace = async (member, prefix) =>
 /**
  * @param {string} member
  * @returns {Promise<{ clients: Client[], sampled_ms: number, keys: (Load & { key: string })[],
- *   prefixes: (Load & { client: string, method: string, prefix: string })[] }>}
+ *   prefixes: (Load & { client: string, method: string, prefix: string })[],
+ *   certificates?: Certificate[], rejected?: Certificate[] }>}
  */
 export const readClients = async (member) => JSON.parse(await get('page/clients', { member }));
 

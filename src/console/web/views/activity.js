@@ -18,7 +18,7 @@ import {
 
 /** @import { Content } from '../base/dom.js' */
 /** @import { Sampled } from '../data/activity.js' */
-/** @import { Client, Watch } from '../data/pages.js' */
+/** @import { Certificate, Client, Watch } from '../data/pages.js' */
 /** @import { Column } from './widgets.js' */
 
 const REFRESH_MS = 3000;
@@ -59,6 +59,27 @@ const watched = (watch) => [
   watch.stopped_reading && badge('Client stopped reading', 'problem'),
 ];
 
+/** @param {Certificate} row */
+function certificateHolder(row) {
+  const cause = row.cause?.replaceAll('_', ' ');
+  return [
+    h('strong', row.name ? `${row.name}@${row.host}` : row.host),
+    ' ',
+    cause && badge(`Rejected: ${cause}`, 'problem'),
+    row.fault && badge(row.is_revoked ? 'Revoked' : 'Could not connect again', 'problem'),
+    row.has_older_ca && badge('Older CA', 'warning'),
+  ];
+}
+
+/** @type {Column<Certificate>[]} */
+const CERTIFICATE_COLUMNS = [
+  ['Holder', certificateHolder, 'wide'],
+  ['Port', ({ use }) => use, 'extra'],
+  ['Issuer', ({ issuer }) => issuer],
+  ['Expires', ({ expires }) => expires && format.moment(expires)],
+  ['Connections', ({ connections }) => format.number(connections ?? 0), 'number.extra'],
+];
+
 /** @type {Column<Client>[]} */
 const CLIENT_COLUMNS = [
   ['Client', ({ client }) => h('strong', client), 'wide'],
@@ -90,6 +111,7 @@ const SAMPLING = 'One call in 32 is sampled, so a quiet cluster shows nothing he
 /** An empty list shows this headline and this explanation. */
 const WHEN_EMPTY = {
   Clients: ['No clients', 'Nobody has connected yet.'],
+  Certificates: ['No certificates', 'Nobody has connected with one.'],
   'Busy prefixes': ['No calls sampled', SAMPLING],
   'Hot keys': ['No calls sampled', SAMPLING],
   'Slow requests': ['No slow requests', 'Requests that take over 100 ms appear here.'],
@@ -127,7 +149,9 @@ export function activityView(visit) {
   }
 
   /** @param {Awaited<ReturnType<typeof readActivity>>} activity */
-  function lists({ gaps, clients, prefixes, keys, watchCount, watches, slow, deletions }) {
+  function lists(activity) {
+    const { gaps, clients, certificates, prefixes, keys } = activity;
+    const { watchCount, watches, slow, deletions } = activity;
     const hints = gaps.map((gap) => h('p.hint', gap));
     const estimates = [
       list('Busy prefixes', 'Estimates', prefixes, [
@@ -139,6 +163,8 @@ export function activityView(visit) {
     return [
       h('div', hints),
       list('Clients', 'The busiest first', clients, CLIENT_COLUMNS),
+      certificates.length > 0 &&
+        list('Certificates', 'Of the last day', certificates, CERTIFICATE_COLUMNS),
       h('div.pair', estimates),
       list('Slow requests', phaseLegend(), slow, SLOW_COLUMNS),
       list('Lagging watches', `Of ${format.number(watchCount)} in all`, watches, WATCH_COLUMNS),
