@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "apply/db_meta.h"
 #include "archive/rebuild.h"
@@ -20,6 +21,8 @@ namespace {
 
 constexpr std::int64_t kArchiveLimitNs = 120 * kSecond;
 constexpr std::int64_t kStoredWithinNs = 3 * kSecond / 2;  // by a clock that drifts
+// A writer notes the branch of a member that has stood in for it five seconds after it is back.
+constexpr std::int64_t kNotedWithinNs = 7 * kSecond;
 
 // The storage does not fail any more.
 std::vector<archive::Chain> catalog_of(SharedArchive& store) {
@@ -98,12 +101,19 @@ Member* World::wait_for_archive() {
 
 // Members have things of their own to say in the log: they may do so while this looks.
 void World::check_archive() {
+  bool has_waited_for_note = false;
   for (int attempt = 0; attempt < 10 && !violation_; ++attempt) {
     Member* writer = wait_for_archive();
     if (writer == nullptr)
       return violate(nullptr, "the archive lags or has the wrong writer, though nothing is wrong");
     archive::Target target;
     if (archive_.has_lacked_proof()) target.history = writer->archivist()->writing()->chain.history;
+    const auto catalog = catalog_of(archive_);
+    const auto newest = archive::find_target(archive_.with_settings(), catalog, target);
+    if (!newest && !std::exchange(has_waited_for_note, true)) {
+      pass(kNotedWithinNs);
+      continue;
+    }
     const auto db = std::make_shared<std::optional<bolt::ReadTx>>();
     writer->run([&](node::LocalNode& node) {
       node.read_db([db](const bolt::ReadTx& read) { *db = read; });

@@ -217,6 +217,20 @@ TEST_F(Kept, ExpiresNothingAfterASideBranchUntilItsNoteIsStored) {
   expect_newest_restores();
 }
 
+TEST_F(Kept, NotesASideBranchSoonAfterItsWriterHasLagged) {
+  using Trouble = testing::TroubledStore::Trouble;
+  write_a_side_branch(30);
+  run_for_seconds(20);
+  const std::size_t chains = catalog().size();
+  ASSERT_TRUE(catalog().back().inclusions.empty());
+  store_.set_rule([](const std::string&) { return Trouble::kFails; });
+  run_for_seconds(6);
+  store_.set_rule({});
+  run_for_seconds(8);
+  ASSERT_EQ(catalog().size(), chains);
+  EXPECT_EQ(catalog().back().inclusions.size(), 1u);
+}
+
 TEST_F(Kept, RemovesOldFilesFromAStorageThatIsTooFullForANote) {
   write_a_side_branch(210);
   ASSERT_EQ(catalog().front().bases.size(), 4u);

@@ -82,11 +82,14 @@ std::int64_t Keeper::now_ms() const {
   return clock_.wall_ns() / kWorkNsPerMs;
 }
 
-// A member that finds nothing to continue in a folder that is not empty must say so at once.
+// A member that finds nothing to continue in a folder that is not empty must say so at once. After
+// a lag, another member may have left a branch, which readers take for a history until it is noted.
 void Keeper::look_at_new_chain() {
   const auto writing = writer_.writing();
   if (!writing) return;
   const std::int64_t now_ns = clock_.monotonic_ns();
+  if (std::exchange(late_files_, writing->late_files) < writing->late_files)
+    survey_ns_ = now_ns + kHandOverNs;
   if (std::exchange(surveyed_chain_, writing->chain.id) != writing->chain.id) {
     survey_ns_ = now_ns + kHandOverNs;
     if (writing->base || writing->chain.number == 1) return;

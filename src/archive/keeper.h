@@ -111,6 +111,7 @@ class Keeper {
   std::int64_t tidy_ns_ = 0;
   std::int64_t probe_ns_ = 0;
   ChainId surveyed_chain_ = 0;
+  std::uint64_t late_files_ = 0;           // Of that chain.
   std::optional<std::int64_t> survey_ns_;  // The survey after a hand-over is due then.
   std::string foreign_;                    // These histories were reported last.
   std::vector<JoinedFile> joined_;         // Their parts are still to be removed.

@@ -388,6 +388,7 @@ void LogWriter::note_stored(const LogFile& file, std::size_t bytes) {
   writing_->stored = file.end();
   if (writing_->base) metrics_.restorable_time.set(static_cast<double>(file.time_ms) / 1000);
   writing_->log_bytes += bytes;
+  if (std::chrono::duration<double>(lag_seconds()) >= kMaxLag) ++writing_->late_files;
   waiting_bytes_ = 0;
   for (const Arrived& one : arrived_) waiting_bytes_ += one.bytes;
   behind_since_ns_.store(arrived_.empty() ? 0 : arrived_.front().arrived_ns);

@@ -10,6 +10,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <mutex>
@@ -34,12 +35,16 @@
 
 namespace etcd::archive {
 
+// Another member stands in for a writer that lags by so much.
+inline constexpr std::chrono::milliseconds kMaxLag = std::chrono::seconds(5);
+
 // The chain that a member writes.
 struct Writing {
   Chain chain = {};  // Its lists are empty.
   Reach stored = {};
   std::optional<Base> base = {};  // Without a base, the newest state cannot be restored.
   std::uint64_t log_bytes = 0;    // So much was stored since that base.
+  std::uint64_t late_files = 0;   // They were stored with a lag of kMaxLag or more.
 };
 
 // How far a member has applied the log.

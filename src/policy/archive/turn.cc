@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "archive/log_writer.h"
 #include "base/plant.h"
 
 namespace etcd::policy {
@@ -11,7 +12,6 @@ namespace etcd::policy {
 namespace {
 
 constexpr std::int64_t kReportLastsNs = 3'000'000'000;
-constexpr std::int64_t kMaxBehindMs = 5'000;
 
 std::vector<MemberId> order_of(const cluster::View& view, MemberId leader) {
   std::vector<MemberId> order;
@@ -72,7 +72,7 @@ void ArchiveTurn::look(const cluster::View& view, MemberId leader, std::int64_t 
   const auto comes_first = [&](MemberId member) {
     const Voter* const voter = taking_part(member, now_ns);
     if (voter == nullptr) return false;
-    if (voter->report.is_writing) return voter->report.behind_ms < kMaxBehindMs;
+    if (voter->report.is_writing) return voter->report.behind_ms < archive::kMaxLag.count();
     // Under a leader without an archive, members that have started together would begin together.
     const std::int64_t since_ns = std::max(*voter->first_report_ns, *first_leader_ns_);
     return !has_been_writer_ && now_ns - since_ns < 2 * kReportLastsNs;
