@@ -226,6 +226,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors."
           action: "Raise LimitNOFILE in the service file, and look for clients that never close connections."
+      - alert: EtcdPrefixNearlyFull
+        expr: max by (job, namespace) (etcdpp_prefix_quota_fullest_ratio) > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A prefix of {{ $labels.job }} uses {{ $value | humanizePercentage }} of its quota."
+          action: "'etcdctl quota list' names it. See docs/operate/quotas.md#when-a-prefix-is-full."
       - alert: EtcdCertificateNotLoaded
         expr: increase(etcdpp_tls_reload_failures_total[1h]) > 0 or increase(etcdpp_auth_key_reload_failures_total[1h]) > 0
         labels: {severity: warning}

@@ -27,6 +27,7 @@
 #include "api/node_metrics.h"
 #include "api/page_service.h"
 #include "api/peer_pages.h"
+#include "api/quota/prefix_quotas.h"
 #include "api/quota_gate.h"
 #include "api/range_stream.h"
 #include "api/redirect/outage_watch.h"
@@ -55,7 +56,9 @@ struct Api::Parts {
         watch_metrics(all_metrics),
         lanes(loops, node, options, watch_metrics),
         metrics(all_metrics),
-        context{node, options, lanes, metrics, watch_metrics, progress_on_read, clock, logger},
+        prefix_quotas(node, options),
+        context{node,          options, lanes, metrics, watch_metrics, progress_on_read,
+                prefix_quotas, clock,   logger},
         node_metrics(context, all_metrics),
         stats(options.warn_request_ns, clock, logger),
         slow_reads(options.warn_apply_ns, all_metrics, logger),
@@ -106,6 +109,7 @@ struct Api::Parts {
   Lanes lanes;
   ApiMetrics metrics;
   ProgressOnRead progress_on_read;
+  PrefixQuotas prefix_quotas;
   Context context;
   NodeMetrics node_metrics;
   RequestStats stats;

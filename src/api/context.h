@@ -11,6 +11,8 @@
 
 namespace etcd::api {
 
+class PrefixQuotas;
+
 struct Context {
   node::Node& node;
   const Options& options;
@@ -18,6 +20,7 @@ struct Context {
   ApiMetrics& metrics;
   const WatchMetrics& watch_metrics;
   ProgressOnRead& progress_on_read;
+  PrefixQuotas& quotas;
   base::Clock& clock;
   base::Logger& logger;
 };

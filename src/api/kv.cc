@@ -181,7 +181,10 @@ void Kv::put(rpc::UnaryCall call) {
 }
 
 void Kv::propose_put(rpc::UnaryCall call, const apply::PutRequest& request) {
-  Write write{request.key, {write_cost(call.request().size())}, claim_answer(call, request)};
+  Write write{request.key,
+              {write_cost(call.request().size())},
+              claim_answer(call, request),
+              claim_quotas({.puts = {&request, 1}})};
   propose_write(std::move(call), RequestType::kPut, node::RequestKind::kPut, std::move(write));
 }
 
@@ -202,7 +205,7 @@ void Kv::delete_range(rpc::UnaryCall call) {
 
 void Kv::propose_delete(rpc::UnaryCall call, const apply::DeleteRangeRequest& request) {
   Write write{request.key, write_cost(context_.node, request, call.request().size()),
-              claim_answer(call, request)};
+              claim_answer(call, request), claim_quotas({.deletes = {&request, 1}})};
   propose_write(std::move(call), RequestType::kDeleteRange, node::RequestKind::kDeleteRange,
                 std::move(write));
 }
@@ -249,7 +252,7 @@ void Kv::load_and_propose_txn(rpc::UnaryCall call, const apply::TxnRequest& requ
 
 void Kv::propose_txn(rpc::UnaryCall call, const apply::TxnRequest& request) {
   Write write{first_key_of(request), write_cost(context_.node, request, call.request().size()),
-              claim_answer(call, request)};
+              claim_answer(call, request), claim_quotas(KeyWrites::of(request))};
   propose_write(std::move(call), RequestType::kTxn, node::RequestKind::kTxn, std::move(write));
 }
 
@@ -368,7 +371,13 @@ void Kv::propose(rpc::UnaryCall call, RequestType type, node::RequestKind kind,
   Lane& lane = context_.lanes.here();
   if (!write) return lane.write_maintenance(info, std::move(proposal));
   lane.note_keys(info, {write->key, write->cost.keys, request.size()});
-  lane.write(info, write->cost.cost, std::move(proposal));
+  if (!write->quotas) return lane.write(info, write->cost.cost, std::move(proposal));
+  proposal.requester = requester_of(info);
+  proposal.is_canceled = info.origin.is_canceled;
+  context_.quotas.admit(std::move(write->quotas), std::move(proposal),
+                        [&lane, &info, cost = write->cost.cost](node::Proposal admitted) {
+                          lane.write(info, cost, std::move(admitted));
+                        });
 }
 
 }  // namespace etcd::api

@@ -11,6 +11,7 @@
 #include "api/context.h"
 #include "api/gate.h"
 #include "api/long_reads.h"
+#include "api/quota/prefix_quotas.h"
 #include "api/quota_gate.h"
 #include "api/replies.h"
 #include "api/write_answers.h"
@@ -59,7 +60,11 @@ class Kv {
     std::string_view key;
     WriteCost cost;
     std::unique_ptr<WriteAnswers::Claim> answer;
+    PrefixQuotas::ClaimPtr quotas;
   };
+  PrefixQuotas::ClaimPtr claim_quotas(const KeyWrites& writes) {
+    return context_.quotas.claim(context_.lanes.here(), writes);
+  }
   // Returns none if the caller may not read one of them: the log will refuse such a write.
   template <typename Request>
   ReadRanges permitted_ranges(const rpc::UnaryCall& call, const Request& request, Reads reads);

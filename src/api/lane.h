@@ -31,6 +31,8 @@
 
 namespace etcd::api {
 
+class QuotaTable;
+
 class Lane {
  public:
   using AfterBarrier = base::UniqueFunction<void(const Status&)>;
@@ -108,6 +110,8 @@ class Lane {
   // Reads and writes with large answers wait here.
   rpc::MemoryQueue answer_memory;
   ColdReads cold_reads;
+  // PrefixQuotas keeps its newest table here, so that a write takes no lock for it.
+  std::shared_ptr<const QuotaTable> quotas;
 
  private:
   std::chrono::nanoseconds now() const { return std::chrono::nanoseconds(loop_.now_ns()); }

@@ -181,6 +181,7 @@ std::string NodeMetrics::text(Names names) {
   const std::lock_guard lock(mutex_);
   take_sample();
   space_.update();
+  quotas_.update(context_.quotas.now());
   update_clients();
   update_cluster_version();
   if (auto cluster = context_.node.cluster(); cluster != cluster_) {

@@ -10,6 +10,7 @@
 
 #include "api/client_metrics.h"
 #include "api/context.h"
+#include "api/quota/report.h"
 #include "api/serving_metrics.h"
 #include "api/space_metrics.h"
 #include "base/metrics.h"
@@ -54,6 +55,7 @@ class NodeMetrics {
   base::Metrics named_;
   base::Metrics unnamed_;
   SpaceMetrics space_;
+  QuotaMetrics quotas_{{.common = metrics_, .named = named_, .unnamed = unnamed_}};
   ServingMetrics serving_;
   ClientMetrics named_clients_{named_};
   ClientMetrics unnamed_clients_{unnamed_};

@@ -32,6 +32,7 @@ cli::Command downgrade_command(Session& session);
 cli::Command endpoint_command(Session& session);
 cli::Command member_command(Session& session);
 cli::Command move_leader_command(Session& session);
+cli::Command quota_command(Session& session);
 cli::Command requests_command(Session& session);
 cli::Command snapshot_command(Session& session);
 cli::Command space_command(Session& session);

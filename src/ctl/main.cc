@@ -43,7 +43,7 @@ std::vector<cli::Command> all_commands(Session& session, const cli::Program& pro
         snapshot_command,    top_command,        elect_command,   lock_command,
         auth_command,        role_command,       user_command,    check_command,
         make_mirror_command, space_command,      clients_command, doctor_command,
-        requests_command,    console_command}) {
+        requests_command,    console_command,    quota_command}) {
     cli::Command& command = commands.emplace_back(make(session));
     command.completes_files = std::ranges::count(kCommandsWithFiles, command.name()) > 0;
   }

@@ -72,6 +72,13 @@ Findings check_cas(const Facts& facts);
 Findings check_archive(const Facts& facts);
 Findings check_fsync(const Facts& facts);
 
+// These are in quota_checks.cc.
+Findings check_prefix_quotas(const Facts& facts);
+Findings check_quota_enforcement(const Facts& facts);
+bool reports_quotas(const MemberFacts& member);
+// The same, or it reports a prefix that should have a quota.
+bool knows_of_quotas(const MemberFacts& member);
+
 // These are in tls_checks.cc.
 Findings check_rejected(const Facts& facts);
 Findings check_client_certificates(const Facts& facts);

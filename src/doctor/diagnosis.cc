@@ -20,6 +20,7 @@ enum class Needs : std::uint8_t {
   kClock,
   kHash,
   kQuota,
+  kQuotaKeys,
   kPages,
   kTlsLists,
   kMetrics,  // All later ones need the metrics, too.
@@ -93,6 +94,8 @@ std::vector<Check> all_checks() {
       {"heartbeats", check_heartbeats, Needs::kMetrics, {"disk"}},
       {"elections", check_elections, Needs::kMetrics, {"quorum", "disk", "partition"}},
       {"quota", check_quota, Needs::kQuota, {"alarms"}},
+      {"prefix-quotas", check_prefix_quotas, Needs::kMetrics, {}, knows_of_quotas},
+      {"quota-enforcement", check_quota_enforcement, Needs::kQuotaKeys},
       {"compaction", check_compaction, Needs::kMetrics, {"alarms"}},
       {"watches", check_watches, Needs::kMetrics},
       {"descriptors", check_descriptors, Needs::kDescriptors},
@@ -118,6 +121,8 @@ bool compares_members(Needs needs) {
 bool applies(const Check& check, const Facts& facts) {
   const bool is_alone = facts.members.size() == 1 && facts.member_list_error.empty();
   if (is_alone && compares_members(check.needs)) return false;
+  if (check.needs == Needs::kQuotaKeys)
+    return facts.has_quota_keys || std::ranges::any_of(facts.members, reports_quotas);
   return check.concerns == nullptr || std::ranges::any_of(facts.members, check.concerns);
 }
 

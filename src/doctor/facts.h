@@ -145,6 +145,8 @@ struct MemberMetrics {
   std::optional<std::int64_t> max_learners = {};
   bool is_stalled = false;  // It stays behind its leader without applying entries.
   std::optional<StartFlags> start_flags = {};
+  // It is missing if the member does not enforce the quotas of prefixes.
+  std::optional<std::int64_t> fullest_quota_percent = {};
 };
 
 // A member's clock is ahead of the doctor's by an amount between these bounds.
@@ -176,6 +178,17 @@ struct PrefixSize {
   std::int64_t bytes = 0;
 };
 
+struct PrefixQuota {
+  std::string prefix = {};  // It has Go's escapes.
+  std::int64_t limit_bytes = 0;
+  std::int64_t used_bytes = 0;
+  std::int64_t newest_bytes = 0;  // A compaction leaves these.
+  std::string error = {};         // If it is set, the quota limits nothing.
+
+  bool is_full() const { return used_bytes >= limit_bytes; }
+  std::int64_t percent() const { return limit_bytes > 0 ? 100 * used_bytes / limit_bytes : 0; }
+};
+
 // Only etcd++ has these pages, and only root may read them.
 struct DebugPages {
   std::vector<ClientLoad> clients = {};  // The busiest client is first.
@@ -183,6 +196,9 @@ struct DebugPages {
   std::vector<PrefixSize> prefixes = {};
   std::int64_t history_percent = 0;  // A compaction would free about this share of the database.
   std::optional<TlsFacts> tls = {};
+  std::vector<PrefixQuota> quotas = {};
+  // The largest prefix of a database that is nearly full, unless Kubernetes depends on it.
+  PrefixSize prefix_to_limit = {};
 };
 
 struct KeySpaceHash {
@@ -237,6 +253,7 @@ struct Facts {
   std::vector<MemberFacts> members = {};
   std::vector<StrayEndpoint> strays = {};
   LogProbes probes = {};
+  bool has_quota_keys = false;  // A read has found some. Members may also report them.
   bool compares_hashes = false;
   std::optional<std::int64_t> own_ca_expires_s = {};  // The next CA of --cacert expires then.
   // Printed commands need these flags to connect. They contain no secret.

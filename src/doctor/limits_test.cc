@@ -34,6 +34,7 @@ TEST(Limits, EqualThoseOfTheAlerts) {
       {"EtcdDiskHangs", text::format("> {} ", kMaxWalWait.count())},
       {"EtcdManyLeaderChanges", text::format("[15m]) >= {} ", kMaxLeaderChangesInQuarterHour)},
       {"EtcdDatabaseNearlyFull", text::format("> {} ", share(kMaxUsedPercent))},
+      {"EtcdPrefixNearlyFull", text::format("> {} ", share(kMaxUsedPercent))},
       {"EtcdFewFileDescriptors", text::format("> {} ", share(kMaxUsedPercent))},
       {"EtcdDiskFull", text::format("< {}e6 ", kWalSegmentBytes / 1'000'000)},
       {"EtcdDiskTooSmall", text::format("< {}e6 ", kMinFreeBytes / 1'000'000)},

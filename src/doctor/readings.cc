@@ -7,6 +7,7 @@
 #include <map>
 
 #include "base/json_reader.h"
+#include "base/quota_keys.h"
 #include "base/url.h"
 #include "base/whole_number.h"
 
@@ -205,6 +206,8 @@ void read_own_metrics(const MetricsPage& page, MemberMetrics& metrics) {
   metrics.outage = label_that_is_set(page, "etcdpp_outage", "cause");
   metrics.is_stalled = count_in(page, "etcdpp_stalled") > 0;
   metrics.start_flags = start_flags_in(page);
+  if (const auto ratio = page.value("etcdpp_prefix_quota_fullest_ratio"))
+    metrics.fullest_quota_percent = to_count(std::ceil(100 * *ratio));
   read_site_metrics(page, metrics);
   metrics.mtu_handover_s = count_in(page, "etcdpp_mtu_handover_time_seconds");
   metrics.certificates = expiries_in(page, "etcdpp_tls_certificate_expiry_time_seconds");
@@ -274,9 +277,8 @@ Result<std::vector<ClientLoad>> busiest_clients(const DebugBodies& bodies) {
   return clients;
 }
 
-// A revision takes some bytes in the database besides its key and value.
 Result<std::int64_t> history_percent_in(std::string_view space) {
-  constexpr double kRevisionBytes = 64;
+  constexpr double kRevisionBytes = base::kRevisionOverheadBytes;
   TRY_ASSIGN(const auto page, base::JsonReader::parse(space));
   TRY_ASSIGN(auto rows, page.objects("groups"));
   TRY_ASSIGN(auto others, page.object("others"));
@@ -457,7 +459,26 @@ Result<DebugPages> debug_pages_of(const DebugBodies& bodies) {
   }
   TRY_ASSIGN(pages.history_percent, history_percent_in(bodies.space));
   TRY_ASSIGN(pages.tls, tls_facts_in(bodies.clients));
+  TRY_ASSIGN(pages.quotas, quotas_in(bodies.space));
+  TRY_ASSIGN(const auto space, base::JsonReader::parse(bodies.space));
+  TRY_ASSIGN(const auto largest, space.object("prefix_to_limit"));
+  TRY(largest.read("prefix", pages.prefix_to_limit.prefix));
+  TRY(read_count(largest, "used_bytes", pages.prefix_to_limit.bytes));
   return pages;
+}
+
+Result<std::vector<PrefixQuota>> quotas_in(std::string_view space) {
+  TRY_ASSIGN(const auto rows, rows_in(space, "quotas"));
+  std::vector<PrefixQuota> quotas;
+  for (const base::JsonReader& row : rows) {
+    PrefixQuota& quota = quotas.emplace_back();
+    TRY(row.read("prefix", quota.prefix));
+    TRY(row.read("error", quota.error));
+    TRY(read_count(row, "limit_bytes", quota.limit_bytes));
+    TRY(read_count(row, "used_bytes", quota.used_bytes));
+    TRY(read_count(row, "newest_bytes", quota.newest_bytes));
+  }
+  return quotas;
 }
 
 }  // namespace etcd::doctor

@@ -72,4 +72,7 @@ struct DebugBodies {
 };
 Result<DebugPages> debug_pages_of(const DebugBodies& bodies);
 
+// `space` is the JSON of /debug/space.
+Result<std::vector<PrefixQuota>> quotas_in(std::string_view space);
+
 }  // namespace etcd::doctor

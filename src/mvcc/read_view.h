@@ -51,6 +51,12 @@ class ReadView {
   // compact_revision(), whose work is done later.
   Revision complete_from() const { return complete_from_; }
 
+  // It rises with each published view that may have other quota keys (base/quota_keys.h).
+  std::uint64_t quota_version() const { return quota_version_; }
+  // The sum of base::bytes_of_revision() over all changes so far. Only the difference between two
+  // views with one quota_version() has a meaning.
+  std::int64_t written_bytes() const { return written_bytes_; }
+
   const IndexView& index() const { return index_; }
   const TailView& tail() const { return tail_; }
   const bolt::ReadTx& db() const { return db_; }
@@ -86,6 +92,8 @@ class ReadView {
   Revision compact_revision_{-1};
   Revision flushed_{0};
   Revision complete_from_{0};
+  std::uint64_t quota_version_ = 0;  // In a working state, 0 asks the publisher for the next one.
+  std::int64_t written_bytes_ = 0;
 };
 
 // A published view and who holds it.
@@ -161,6 +169,7 @@ class ViewPublisher {
   Reclaimer& reclaimer() { return reclaimer_; }
   PrefixWrites& writes() { return writes_; }
   CacheMisses& cache_misses() { return misses_; }
+  std::uint64_t next_quota_version() { return ++quota_version_; }
 
  private:
   static constexpr std::uint32_t kSlots = 1u << 20;  // more views at a time than anyone can hold
@@ -185,6 +194,7 @@ class ViewPublisher {
   Reclaimer reclaimer_;
   PrefixWrites writes_;
   CacheMisses misses_;
+  std::uint64_t quota_version_ = 0;
 };
 
 }  // namespace etcd::mvcc

@@ -30,11 +30,9 @@ std::string shown_prefix(const std::string& prefix) {
   return quoted.size() == prefix.size() + 2 ? prefix : quoted;
 }
 
-std::string members_of(const KeyUsage& usage) {
-  return "\"keys\":" + std::to_string(usage.keys) +
-         ",\"revisions\":" + std::to_string(usage.revisions) +
-         ",\"bytes\":" + std::to_string(usage.bytes) +
-         ",\"current_bytes\":" + std::to_string(usage.current_bytes);
+void write_usage(base::JsonWriter& json, const KeyUsage& usage) {
+  json.field("keys", usage.keys).field("revisions", usage.revisions).field("bytes", usage.bytes);
+  json.field("current_bytes", usage.current_bytes);
 }
 
 }  // namespace
@@ -48,13 +46,18 @@ std::string space_text(const KeyGroups& found) {
   return text;
 }
 
-std::string space_json(const KeyGroups& found, std::string_view prefix) {
-  std::string json = "{\"prefix\":" + base::json_string(prefix) + ",\"groups\":[";
+std::string space_json(const KeyGroups& found, std::string_view prefix,
+                       const std::function<void(base::JsonWriter&)>& add_fields) {
+  base::JsonWriter json;
+  json.begin_object().key("prefix").raw(base::json_string(prefix)).key("groups").begin_array();
   for (const KeyGroup& group : found.groups) {
-    if (!json.ends_with('[')) json += ',';
-    json += "{\"prefix\":" + base::json_string(group.prefix) + "," + members_of(group) + "}";
+    write_usage(json.begin_object().key("prefix").raw(base::json_string(group.prefix)), group);
+    json.end_object();
   }
-  return json + "],\"others\":{" + members_of(found.others) + "}}\n";
+  write_usage(json.end_array().key("others").begin_object(), found.others);
+  json.end_object();
+  if (add_fields) add_fields(json);
+  return json.end_object().take() + '\n';
 }
 
 }  // namespace etcd::mvcc

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/quota_keys.h"
 #include "bolt/schema.h"
 
 namespace etcd::mvcc {
@@ -48,6 +49,7 @@ WriteTxn Store::begin() {
 
 void Store::publish() {
   CHECK(!in_txn_);
+  if (state_.quota_version_ == 0) state_.quota_version_ = publisher_.next_quota_version();
   publisher_.publish(state_);
   published_ = true;
   unpublished_ = false;
@@ -56,6 +58,8 @@ void Store::publish() {
 // A change of the transaction that is under way. refresh() once the index has it too.
 std::string_view Store::append(const ChangeId& change, const KeyValue& kv) {
   state_.revision_ = change.revision.main;
+  state_.written_bytes_ += base::bytes_of_revision(kv.key.size(), kv.value.size());
+  if (base::is_quota_key(kv.key)) state_.quota_version_ = 0;
   return tail_.append(change, kv);
 }
 

@@ -33,6 +33,7 @@ class ControlPlane:
         self, programs: Path, logs: Path, *, etcd_flags: str = "", api_flags: str = ""
     ) -> None:
         self.logs = logs
+        self.last_error = ""
         self.processes: list[subprocess.Popen[bytes]] = []
         make_certificate(identity("ca"), "/CN=ca")
         make_certificate(identity("api"), "/CN=api", "IP:127.0.0.1", ca=identity("ca"))
@@ -94,7 +95,7 @@ class ControlPlane:
         path.write_text(json.dumps({"apiVersion": "v1", "kind": "Config", **config}))
 
     def call(self, method: str, path: str, body: Json | None = None) -> Json:
-        """Returns an empty object if the call fails."""
+        """If the call fails, it returns an empty object, and `last_error` has the reason."""
         kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
         headers = {"Authorization": "Bearer admin", "Content-Type": kind}
         data = json.dumps(body).encode() if body else None
@@ -102,5 +103,9 @@ class ControlPlane:
         try:
             with urllib.request.urlopen(request, context=self.trust, timeout=30) as response:
                 return dict(json.load(response))
-        except OSError:
-            return {}
+        except urllib.error.HTTPError as error:
+            text = error.read().decode()
+            self.last_error = json.loads(text)["message"] if text.startswith("{") else text
+        except OSError as error:
+            self.last_error = str(error)
+        return {}

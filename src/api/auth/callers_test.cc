@@ -9,6 +9,7 @@
 #include <thread>
 #include <utility>
 
+#include "api/quota/prefix_quotas.h"
 #include "api/testing/fake_node.h"
 #include "auth/store.h"
 #include "rpc/testing/manual_clock.h"
@@ -53,8 +54,10 @@ class CallersTest : public ::testing::Test {
   Lanes lanes{{&loop}, node, options, watch_metrics};
   ApiMetrics api_metrics{metrics};
   ProgressOnRead progress_on_read;
-  Context context{node,          options,          lanes, api_metrics,
-                  watch_metrics, progress_on_read, clock, base::null_logger()};
+  PrefixQuotas quotas{node, options};
+  Context context{node,        options,       lanes,
+                  api_metrics, watch_metrics, progress_on_read,
+                  quotas,      clock,         base::null_logger()};
   const std::unique_ptr<Tokens> tokens = std::move(*Tokens::open({}, {.metrics = metrics, .clock = clock, .logger = base::null_logger()}));
   SignatureChecks signatures{*tokens, {}};
   Callers callers{context, *tokens, signatures};

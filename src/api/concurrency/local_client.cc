@@ -5,6 +5,7 @@
 #include "api/errors.h"
 #include "api/lease_ids.h"
 #include "api/long_reads.h"
+#include "api/quota/prefix_quotas.h"
 #include "api/quota_gate.h"
 #include "api/wire_fields.h"
 #include "api/write_cost.h"
@@ -84,7 +85,7 @@ void LocalClient::propose_txn(const CreatedTxn& txn, std::int64_t deadline_ns, Q
   auto answered = [done = std::move(done)](const Result<base::Rope>& response) mutable {
     done(response ? decode_txn_answer(base::SharedBytes(response->flatten())) : Result<TxnAnswer>(fail(response.error())));
   };
-  Costs costs{.quota = apply::quota_cost(*decoded)};
+  Costs costs{.quota = apply::quota_cost(*decoded), .writes = KeyWrites::of(*decoded)};
   if (queueing == Queueing::kInOrder)
     costs.window = write_cost(context_.node, *decoded, request.size()).cost;
   propose({.kind = node::RequestKind::kTxn,
@@ -97,7 +98,9 @@ void LocalClient::propose_txn(const CreatedTxn& txn, std::int64_t deadline_ns, Q
 void LocalClient::erase(std::string_view key, std::int64_t deadline_ns, base::UniqueFunction<void(Result<std::string>)> done) const {
   std::string request;
   base::WireWriter(request).bytes_if(1, key);
-  if (const Status checked = apply::check_delete_range({.key = key, .range_end = {}}); !checked) return done(fail(checked.error()));
+  const apply::DeleteRangeRequest decoded{.key = key, .range_end = {}};
+  if (const Status checked = apply::check_delete_range(decoded); !checked)
+    return done(fail(checked.error()));
   auto answered = [done = std::move(done)](const Result<base::Rope>& response) mutable {
     done(response ? Result<std::string>(header_of(response->flatten())) : Result<std::string>(fail(response.error())));
   };
@@ -105,7 +108,7 @@ void LocalClient::erase(std::string_view key, std::int64_t deadline_ns, base::Un
            .request = base::SharedBytes(std::move(request)),
            .deadline_ns = deadline_ns,
            .done = std::move(answered)},
-          {.window = write_cost(key.size())});
+          {.window = write_cost(key.size()), .writes = {.deletes = {&decoded, 1}}});
 }
 
 // The state machine makes leases for anybody: who asks is checked before, as LeaseGrant's rule has it.
@@ -153,11 +156,18 @@ void LocalClient::propose(node::Proposal proposal, const Costs& costs) const {
   };
   if (!fits_quota(lane, costs.quota))
     return refuse_for_quota(lane, proposal.deadline_ns, std::move(proposal.done));
-  if (!costs.window) return lane.propose(std::move(proposal));
-  // An earlier step may have had an effect, so the call must not move to another member.
-  proposal.requester = node::Requester::kWaitingClient;
-  proposal.is_canceled = is_canceled_;
-  lane.write_step({.account = account_}, *costs.window, std::move(proposal));
+  if (costs.window) {
+    // An earlier step may have had an effect, so the call must not move to another member.
+    proposal.requester = node::Requester::kWaitingClient;
+    proposal.is_canceled = is_canceled_;
+  }
+  auto hand_over = [&lane, account = account_, window = costs.window](node::Proposal admitted) {
+    window ? lane.write_step({.account = account}, *window, std::move(admitted))
+           : lane.propose(std::move(admitted));
+  };
+  auto claim = context_.quotas.claim(lane, costs.writes);
+  claim ? context_.quotas.admit(std::move(claim), std::move(proposal), std::move(hand_over))
+        : hand_over(std::move(proposal));
 }
 
 void find_oldest(Context& context, std::shared_ptr<rpc::Account> account, const std::string& prefix,
@@ -179,6 +189,7 @@ void find_newest(Context& context, std::shared_ptr<rpc::Account> account, const 
 
 rpc::GrpcStatus client_status(const Error& error) {
   rpc::GrpcStatus status = to_status(error);
+  if (is_quota_error(error)) return status;
   if (error.code != Errc::kDeadlineExceeded && error.code != Errc::kCanceled) status.code = rpc::GrpcCode::kUnknown;
   return status;
 }

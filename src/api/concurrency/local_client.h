@@ -13,6 +13,7 @@
 #include "api/auth/callers.h"
 #include "api/concurrency/txn.h"
 #include "api/context.h"
+#include "api/quota/key_rules.h"
 #include "base/unique_function.h"
 
 namespace etcd::api {
@@ -67,6 +68,7 @@ class LocalClient {
     std::int64_t quota = 0;  // See apply/check.h.
     std::optional<std::int64_t> window =
         {};  // See write_cost.h. Without it, the write never waits.
+    KeyWrites writes = {};
   };
   enum class Queueing : std::uint8_t { kInOrder, kNone };
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/clock.h"
+#include "base/quota_keys.h"
 #include "cli/environment.h"
 #include "ctl/doctor/source.h"
 #include "doctor/readings.h"
@@ -53,6 +54,7 @@ class Collector {
       source->describe(facts_.members[place]);
       facts_.members[place].is_hidden_learner = is_hidden_learner(*source);
     }
+    look_for_quota_keys();
     note_strays();
     std::ranges::stable_sort(facts_.members, {}, &MemberFacts::name);
     facts_.time_s = base::system_clock().wall_ns() / 1'000'000'000;
@@ -271,6 +273,21 @@ class Collector {
       if (source->last().status) source->start_hash(revision);
     }
     return wait();
+  }
+
+  // A member that enforces quotas reports them in its pages.
+  void look_for_quota_keys() {
+    const auto reports = [](const MemberFacts& member) {
+      return member.pages && member.metrics && member.metrics->fullest_quota_percent;
+    };
+    const auto answering = std::ranges::find_if(
+        examined_, [](const auto& examined) { return examined.second->last().status.has_value(); });
+    if (answering == examined_.end() || std::ranges::any_of(facts_.members, reports)) return;
+    client::RangeRequest request = client::range_of_prefix(base::kQuotaKeys);
+    request.serializable = request.count_only = true;
+    const auto response = answering->second->connection().call(
+        request, {.timeout = options_.timeout.value_or(session_.options().command_timeout)});
+    facts_.has_quota_keys = response && response->count > 0;
   }
 
   void note_strays() {

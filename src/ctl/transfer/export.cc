@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "cli/exported_key.h"
+#include "cli/quota_filter.h"
 #include "ctl/commands.h"
 
 namespace etcd::ctl {
@@ -18,10 +19,11 @@ class Exporter {
   explicit Exporter(Session& session) : session_(session) {}
 
   cli::Outcome run(const std::string& prefix, std::int64_t revision) {
+    cli::QuotaFilter quotas(prefix);
     const client::RangeReader::Options options{
         .on_key =
-            [this](const client::KeyValue& kv) {
-              take({kv.key, kv.value, kv.lease});
+            [&](const client::KeyValue& kv) {
+              if (!quotas.leaves_out(kv.key)) take({kv.key, kv.value, kv.lease});
             },
         .wants_pause = [this] { return waiting_bytes_ >= kMaxWaitingBytes || !cli::flush(); },
         .first_keys = client::RangeReader::kFewKeys};

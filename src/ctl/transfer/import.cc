@@ -7,6 +7,7 @@
 
 #include "base/go_text.h"
 #include "cli/exported_key.h"
+#include "cli/quota_filter.h"
 #include "cli/terminal.h"
 #include "ctl/commands.h"
 #include "ctl/transfer/import_writer.h"
@@ -99,6 +100,7 @@ class Importer {
   cli::Outcome take(std::string_view object) {
     auto key = cli::parse_exported_key(object);
     if (!key) return bad_line(key.error());
+    if (quotas_.leaves_out(key->key)) return {};
     if (kube::is_controller_lease(key->key)) {
       cli::note("The Lease of kube-controller-manager is left out.");
       return {};
@@ -114,6 +116,7 @@ class Importer {
   ImportWriter writer_;
   const bool is_dry_;
   cli::Progress progress_;
+  cli::QuotaFilter quotas_;
   std::int64_t keys_ = 0;
 };
 

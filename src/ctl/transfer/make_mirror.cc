@@ -1,6 +1,7 @@
 #include <deque>
 #include <memory>
 
+#include "cli/quota_filter.h"
 #include "cli/terminal.h"
 #include "client/watch.h"
 #include "ctl/commands.h"
@@ -143,7 +144,12 @@ class Mirror {
            session_.loop().run_for(std::chrono::milliseconds(100));
   }
 
+  bool leaves_out(const std::string& key) {
+    return quotas_.leaves_out(key) || quotas_.leaves_out(renamed(key));
+  }
+
   cli::Outcome put(client::KeyValue kv) {
+    if (leaves_out(kv.key)) return {};
     client::PutRequest request;
     request.key = renamed(kv.key);
     request.value = std::move(kv.value);
@@ -198,7 +204,7 @@ class Mirror {
       revision = event.kv.mod_revision;
       if (event.type == client::EventType::kPut) {
         TRY(put(event.kv));
-      } else {
+      } else if (!leaves_out(event.kv.key)) {
         TRY(writer_.del(renamed(event.kv.key)));
         ++total_;
       }
@@ -226,6 +232,7 @@ class Mirror {
   client::Client& from_;
   BatchWriter writer_;
   const MirrorOptions& options_;
+  cli::QuotaFilter quotas_{options_.prefix};
   rpc::Timer report_;
   std::deque<client::Event> waiting_;
   std::size_t waiting_bytes_ = 0;

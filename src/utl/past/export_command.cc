@@ -6,6 +6,7 @@
 
 #include "cli/exported_key.h"
 #include "cli/output.h"
+#include "cli/quota_filter.h"
 #include "utl/past/archive_past.h"
 #include "utl/past/past_flags.h"
 #include "utl/printing.h"
@@ -70,7 +71,9 @@ cli::Outcome export_past(const ExportFlags& flags, ArchiveCall call) {
   const auto keys = read_exported_keys(flags, call);
   if (!keys) return outcome_of(fail(keys.error()));
   if (keys->entries().empty()) cli::note("Warning: no key matches");
+  cli::QuotaFilter quotas(call.words.empty() ? "" : call.words.front());
   for (const PastKeys::Entry& entry : keys->entries()) {
+    if (quotas.leaves_out(entry.first)) continue;
     auto kv = keys->read(entry);
     if (!kv) return outcome_of(fail(kv.error()));
     cli::print_exported({entry.first, std::move(kv->value), kv->lease, keys->ttl_s(kv->lease)});

@@ -460,6 +460,20 @@ tests:
             exp_annotations:
               summary: "a uses 90% of its file descriptors."
               action: "Raise LimitNOFILE in the service file, and look for clients that never close connections."
+  - name: Warns once of a prefix that stays near its quota
+    interval: 1m
+    input_series:
+      - {series: 'etcdpp_prefix_quota_fullest_ratio{job="etcd", instance="a"}', values: 0.8x5 0.9x9}
+      - {series: 'etcdpp_prefix_quota_fullest_ratio{job="etcd", instance="b"}', values: 0.8x5 0.9x9}
+    alert_rule_test:
+      - {alertname: EtcdPrefixNearlyFull, eval_time: 10m, exp_alerts: []}
+      - alertname: EtcdPrefixNearlyFull
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: etcd}
+            exp_annotations:
+              summary: "A prefix of etcd uses 90% of its quota."
+              action: "'etcdctl quota list' names it. See docs/operate/quotas.md#when-a-prefix-is-full."
   - name: Reports a certificate that could not be loaded, for an hour
     interval: 1m
     input_series:

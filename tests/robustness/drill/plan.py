@@ -132,7 +132,10 @@ def draw(seed: int) -> Plan:
     for kind in ("zero_note", "remove_with_data"):
         if chance.random() < 0.25:
             rounds.append([Event(kind, "one", chance.getrandbits(32))])
-    return Plan(replace(settings, zeroes_fences=chance.random() < 0.5), rounds)
+    settings = replace(settings, zeroes_fences=chance.random() < 0.5)
+    if chance.random() < 0.3:
+        rounds.append([Event("fill_prefix", "one", chance.getrandbits(32))])
+    return Plan(settings, rounds)
 
 
 def pick_family(chance: random.Random) -> dict[str, int]:

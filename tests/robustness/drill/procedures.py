@@ -34,6 +34,7 @@ from robustness.drill.judges import (
 )
 from robustness.drill.kept import check_kept, check_recovery_kept, move_away, writes_on
 from robustness.drill.notes import start_with_zeroed_note, zero_a_fence
+from robustness.drill.quotas import fill_prefix
 from robustness.drill.repairs import GRACE_PERIOD_S
 from robustness.drill.restores import (
     note_time,
@@ -451,7 +452,7 @@ LOSSLESS: dict[str, Callable[[Site], None]] = {
     procedure.__name__: procedure
     for procedure in (
         *(replace, grow, shrink, upgrade, go_back),
-        *(cancel_rejoin, unequal_archive, zero_note, remove_with_data),
+        *(cancel_rejoin, unequal_archive, zero_note, remove_with_data, fill_prefix),
     )
 }
 LOSSY: dict[str, Callable[[Site], None]] = {

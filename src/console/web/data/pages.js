@@ -5,6 +5,8 @@ import { get, POLL } from './api.js';
 /** @import { Bytes } from '../base/bytes.js' */
 /**
  * @typedef {{ keys: number, revisions: number, bytes: number, current_bytes: number }} Space
+ * @typedef {{ prefix: string, limit_bytes?: number, used_bytes?: number, newest_bytes?: number,
+ *   error?: string }} Quota
  * @typedef {{ requests: number, errors: number, bytes_received: number, bytes_sent: number,
  *   busy_us: number, waited_us: number }} Usage
  * @typedef {{ client: string, connections: number, methods: Record<string, number>, total: Usage,
@@ -34,7 +36,7 @@ export const readDiagnosis = async () => JSON.parse(await get('doctor'));
 
 /**
  * @param {string} member @param {Bytes} prefix
- * @returns {Promise<{ groups: (Space & { prefix: string })[], others: Space }>}
+ * @returns {Promise<{ groups: (Space & { prefix: string })[], others: Space, quotas?: Quota[] }>}
  */
 export const readSpace = async (member, prefix) =>
   JSON.parse(await get('page/space', { member, prefix }));

@@ -5,6 +5,7 @@ import * as format from '../base/format.js';
 import { readSpace } from '../data/pages.js';
 import { link } from './route.js';
 import {
+  badge,
   breadcrumbs,
   card,
   heading,
@@ -16,12 +17,13 @@ import {
   whenLoaded,
 } from './widgets.js';
 
-/** @import { Space } from '../data/pages.js' */
+/** @import { Quota, Space } from '../data/pages.js' */
 /** @typedef {Space & { name: string, href?: string, keysHref: string }} Part */
 
 const REFRESH_MS = 10_000;
 const MAX_ROWS = 200;
 const COLOURS = 6;
+const WARN_FROM = 0.8;
 
 /** @param {Space[]} parts @param {keyof Space} field */
 const sumOf = (parts, field) => parts.reduce((sum, part) => sum + part[field], 0);
@@ -29,9 +31,9 @@ const sumOf = (parts, field) => parts.reduce((sum, part) => sum + part[field], 0
 /** @param {Space} space */
 const historyOf = (space) => space.bytes - space.current_bytes;
 
-/** @param {string | undefined} member @param {string} prefix @returns {Promise<Part[]>} */
+/** @param {string | undefined} member @param {string} prefix */
 async function readParts(member, prefix) {
-  const { groups, others } = await readSpace(member ?? '', prefix);
+  const { groups, others, quotas = [] } = await readSpace(member ?? '', prefix);
   /** @type {Part[]} */
   const parts = groups.map((group) => {
     // The page replaces invalid UTF-8, so such a prefix cannot be opened.
@@ -46,7 +48,7 @@ async function readParts(member, prefix) {
   });
   if (others.bytes > 0)
     parts.push({ ...others, name: 'other keys', keysHref: link('keys', { prefix }) });
-  return parts.sort((a, b) => b.bytes - a.bytes);
+  return { parts: parts.sort((a, b) => b.bytes - a.bytes), quotas };
 }
 
 /** The table has the same links, so the keyboard skips the treemap. @param {Part[]} parts */
@@ -110,6 +112,35 @@ function partsTable(parts) {
   ]);
 }
 
+/** An invalid quota ranks first. @param {Quota} quota */
+const fullnessOf = ({ used_bytes: used = 0, limit_bytes: limit }) =>
+  limit ? used / limit : Number.MAX_VALUE;
+
+/** @param {Quota} quota */
+function quotaState(quota) {
+  if (quota.error) return badge(`Limits nothing: ${quota.error}`, 'warning');
+  const share = fullnessOf(quota);
+  if (share >= 1) return badge('Full', 'problem');
+  return [format.percent(share), meter(share, share < WARN_FROM ? 'accent' : 'warning')];
+}
+
+/** @param {Quota[]} quotas */
+function quotasCard(quotas) {
+  const fullest = quotas.toSorted((a, b) => fullnessOf(b) - fullnessOf(a)).slice(0, MAX_ROWS);
+  /** @param {number | undefined} bytes */
+  const size = (bytes) => (bytes === undefined ? '' : format.bytes(bytes));
+  return card(
+    { title: 'Quotas', note: quotas.length > MAX_ROWS && `${MAX_ROWS} of ${quotas.length}` },
+    table('Quotas', fullest, [
+      ['Prefix', ({ prefix }) => h('span.key', prefix || 'all keys'), 'wide'],
+      ['Used', (quota) => size(quota.used_bytes), 'number'],
+      ['Newest', (quota) => size(quota.newest_bytes), 'number.extra'],
+      ['Quota', (quota) => size(quota.limit_bytes), 'number'],
+      ['State', quotaState, 'number'],
+    ]),
+  );
+}
+
 /** @type {import('./visit.js').View} */
 export function spaceView(visit) {
   const { cluster } = visit;
@@ -130,13 +161,13 @@ export function spaceView(visit) {
     [member, loadedAt] = [source(), Date.now()];
     loading = Object.assign(load(), { value }); // The map stays while the next one loads.
   };
-  /** @param {Part[]} parts */
-  const draw = (parts) =>
+  /** @param {{ parts: Part[] }} space */
+  const draw = ({ parts }) =>
     parts.length === 0
       ? notice('No keys here', 'Space appears here as soon as a client writes a key.')
       : treemap(parts);
   return () => {
-    const parts = loading.value ?? [];
+    const { parts = [], quotas = [] } = loading.value ?? {};
     return [
       heading(
         'Space',
@@ -145,6 +176,7 @@ export function spaceView(visit) {
       ),
       breadcrumbs(prefix, (folder) => link('space', { member, prefix: folder })),
       parts.length > 0 && summary(parts),
+      quotas.length > 0 && quotasCard(quotas),
       card(
         {
           title: 'Map',
