@@ -34,7 +34,7 @@ void write_certificate(base::JsonWriter& json, const tls::Certificate& certifica
 }
 
 void write_standing(base::JsonWriter& json, const tls::Standing& standing) {
-  json.field_if("ca", standing.ca).field_if("has_older_ca", standing.has_older_ca);
+  json.field_if("cas", standing.cas).field_if("has_older_ca", standing.has_older_ca);
   json.field_if("fault", base::escaped_text(standing.fault));
   json.field_if("is_revoked", standing.is_revoked);
 }
@@ -43,6 +43,8 @@ void write_use(base::JsonWriter& json, const std::string& use, const tls::Census
   json.begin_object().field("use", use).field("verifies", census.verifies);
   json.field_if("allowed_names", census.allowed_common_names);
   json.field_if("limits_hostnames", census.limits_hostnames);
+  json.field_if("revocations", census.revocations);
+  json.field_if("reload_error", base::escaped_text(census.reload_error));
   json.key("cas").begin_array();
   for (const tls::TrustedCa& ca : census.cas) {
     json.begin_object().field("id", ca.id).field("name", shown_name(ca.name));
@@ -65,7 +67,8 @@ void write_accepted(base::JsonWriter& json, const std::string& use,
     json.field_if("dns_names", row.certificate.dns_names);
     json.field_if("ip_addresses", row.certificate.ip_addresses);
   }
-  json.field("connections", row.connections).field("connected_ms", row.connected_ms).end_object();
+  json.field("connections", row.connections).field("first_ms", row.first_ms);
+  json.field("connected_ms", row.connected_ms).end_object();
 }
 
 void write_rejected(base::JsonWriter& json, const std::string& use,

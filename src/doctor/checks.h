@@ -83,6 +83,7 @@ bool knows_of_quotas(const MemberFacts& member);
 Findings check_rejected(const Facts& facts);
 Findings check_client_certificates(const Facts& facts);
 Findings check_peer_certificates(const Facts& facts);
+Findings check_tls_files(const Facts& facts);
 Findings check_rotation(const Facts& facts);
 Findings check_peer_port(const Facts& facts);
 // Returns a sentence while the members trust several CAs for their clients.

@@ -59,6 +59,7 @@ std::vector<Check> all_checks() {
       {"certificates", check_certificates, Needs::kMetrics, {}, may_use_tls},
       {"ca-certificates", check_cas, Needs::kCas, {}, may_use_tls},
       {"key-usage", check_key_usages, Needs::kOwnMetrics, {}, may_use_tls},
+      {"tls-files", check_tls_files, Needs::kTlsLists, {}, may_use_tls},
       {"rejected", check_rejected, Needs::kTlsLists, {}, may_use_tls},
       {"client-certificates", check_client_certificates, Needs::kTlsLists, {}, may_use_tls},
       {"peer-certificates",

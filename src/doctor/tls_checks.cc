@@ -10,6 +10,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/go_text.h"
 #include "base/url.h"
 #include "doctor/checks.h"
 #include "text/format.h"
@@ -22,6 +23,7 @@ constexpr const char* kLockedOutSection =
     "docs/operate/security.md#find-clients-that-are-locked-out";
 constexpr const char* kRenewalSection = "docs/operate/security.md#certificates-that-expire";
 constexpr const char* kRotationSection = "docs/operate/security.md#rotate-the-ca";
+constexpr const char* kRevocationSection = "docs/operate/security.md#revoke-a-certificate";
 constexpr const char* kPeerPortSection = "docs/operate/security.md#clients-and-the-peer-port";
 constexpr const char* kOnlyConnected =
     "The doctor sees only clients that have connected in the last day, and since the members' "
@@ -88,15 +90,21 @@ class LaterHandshakes {
     }
   }
 
-  // Another member may accept the same certificate, which proves nothing about `member`.
+  // Another member may accept the same certificate, which proves nothing about `member`. Another
+  // certificate that was in use before `time_ms` may belong to another process on that host.
   template <typename Row>
   bool follow(const TlsFacts& member, const Row& row, std::int64_t time_ms) const {
-    const auto [first, last] = by_holder_.equal_range(key_of(row));
-    return std::any_of(first, last, [&](const auto& entry) {
-      const auto& [at, later] = entry.second;
-      return later->connected_ms > time_ms &&
-             (at == &member || later->certificate.fingerprint != row.certificate.fingerprint);
-    });
+    std::map<std::string_view, bool> is_successor;  // By fingerprint.
+    for (auto [entry, end] = by_holder_.equal_range(key_of(row)); entry != end; ++entry) {
+      const auto& [at, other] = entry->second;
+      if (other->certificate.fingerprint != row.certificate.fingerprint) {
+        is_successor.try_emplace(other->certificate.fingerprint, true).first->second &=
+            other->first_ms > time_ms;
+      } else if (at == &member && other->connected_ms > time_ms) {
+        return true;
+      }
+    }
+    return std::ranges::any_of(is_successor, [](const auto& one) { return one.second; });
   }
 
  private:
@@ -158,11 +166,51 @@ bool trusts(const TlsUseFacts& use, const std::string& ca) {
   return std::ranges::contains(use.cas, ca, &CaFacts::id);
 }
 
+bool trusts_a_ca_of(const TlsUseFacts& use, const CertificateFacts& certificate) {
+  return std::ranges::any_of(certificate.cas, [&](const auto& ca) { return trusts(use, ca); });
+}
+
 // If its own file lacks the CA of a certificate, only a file with further CAs can have it.
 bool would_reject(const TlsUseFacts& other, const TlsUseFacts& holder) {
   if (other.cas.empty() || holder.cas.empty() || holder.own.fingerprint.empty()) return false;
-  if (!holder.own.ca.empty()) return !trusts(other, holder.own.ca);
+  if (!other.allowed_names.empty() && !std::ranges::contains(other.allowed_names, holder.own.name))
+    return true;
+  if (!holder.own.cas.empty()) return !trusts_a_ca_of(other, holder.own);
   return std::ranges::all_of(other.cas, [&](const CaFacts& ca) { return trusts(holder, ca.id); });
+}
+
+// Another CA may sign for the client ports, but then for all members.
+Findings find_stray_server_certificates(const std::vector<Reporter>& reporters) {
+  NameSet strays;
+  bool is_any_trusted = false;
+  for (const auto& [member, tls] : reporters) {
+    const TlsUseFacts* const port = tls.find("client");
+    if (port != nullptr && !port->own.fault.empty()) strays.insert(label_of(member));
+    is_any_trusted |= port != nullptr && !port->own.cas.empty();
+  }
+  if (strays.empty() || !is_any_trusted) return {};
+  return {{.severity = Severity::kWarning,
+           .text = text::format("Unlike the other members' certificates, that of the client port "
+                                "of {} is not valid by its CA file. Clients with the same file "
+                                "cannot connect there.",
+                                some_of(strays)),
+           .manual = kRotationSection}};
+}
+
+Findings compare_revocations(const std::vector<Reporter>& reporters, std::string_view use) {
+  std::map<std::string, NameSet> members_by_list;
+  for (const auto& [member, tls] : reporters) {
+    if (const TlsUseFacts* const port = tls.find(use))
+      members_by_list[port->revocations].insert(label_of(member));
+  }
+  if (members_by_list.size() < 2) return {};
+  std::vector<std::string> groups;
+  for (const auto& [list, members] : members_by_list)
+    groups.push_back((list.empty() ? "none on " : "one list on ") + some_of(members));
+  return {{.text = text::format("The {} ports differ in their revoked certificates: {}. So some "
+                                "members still accept a revoked one.",
+                                use, base::join(groups, "; ")),
+           .manual = kRevocationSection}};
 }
 
 Findings compare_ca_files(const std::vector<Reporter>& reporters, std::string_view use) {
@@ -231,7 +279,7 @@ std::string gap_in_peer_port(const TlsFacts& tls, const NameSet& fingerprints_of
     const CertificateFacts& shown = row.certificate;
     const bool has_name_of_member =
         std::ranges::any_of(tls.uses, [&](const auto& use) { return use.own.name == shown.name; });
-    if (row.use == "client" && trusts(*peers, shown.ca) && !has_name_of_member &&
+    if (row.use == "client" && trusts_a_ca_of(*peers, shown) && !has_name_of_member &&
         std::ranges::contains(peers->allowed_names, shown.name) &&
         !fingerprints_of_members.contains(shown.fingerprint))
       return "ETCD_PEER_CERT_ALLOWED_CN has the name " + quoted_if_odd(shown.name);
@@ -329,22 +377,40 @@ Findings check_peer_certificates(const Facts& facts) {
         rejecting_by_member[label_of(other) + " (at its last handshake)"].insert(label_of(member));
     }
   }
-  Findings findings;
+  Findings findings = find_stray_server_certificates(reporters);
   for (const auto& [member, rejecting] : rejecting_by_member) {
     findings.push_back(
-        {.text = text::format("The peer certificate of {} is not valid by the present CA files and "
-                              "revocations of {}, so new connections fail. Replace it, or trust "
-                              "its CA again, before any member restarts.",
+        {.text = text::format("The peer certificate of {} is not valid by the present CA files, "
+                              "revocations or allowed names of {}, so new connections fail. "
+                              "Correct that before any member restarts.",
                               member, some_of(rejecting)),
          .manual = kRotationSection});
   }
   return findings;
 }
 
+Findings check_tls_files(const Facts& facts) {
+  const std::vector<Reporter> reporters = reporters_in(facts);
+  Findings findings;
+  for (const auto& [member, tls] : reporters) {
+    const auto broken = std::ranges::find_if(
+        tls.uses, [](const TlsUseFacts& use) { return !use.reload_error.empty(); });
+    if (broken == tls.uses.end()) continue;
+    findings.push_back({.text = text::format("{} could not load its changed TLS files, and could "
+                                             "not start with them: {}",
+                                             label_of(member), broken->reload_error),
+                        .manual = kRenewalSection});
+  }
+  for (const char* const use : {"client", "peer"}) {
+    findings.append_range(compare_ca_files(reporters, use));
+    findings.append_range(compare_revocations(reporters, use));
+  }
+  return findings;
+}
+
 Findings check_rotation(const Facts& facts) {
   const std::vector<Reporter> reporters = reporters_in(facts);
-  Findings findings = compare_ca_files(reporters, "client");
-  findings.append_range(compare_ca_files(reporters, "peer"));
+  Findings findings;
   const Severity severity = severity_of_older_cas(facts, reporters);
   NameSet clients;
   for (const AcceptedFacts* const client : present_clients(reporters)) {

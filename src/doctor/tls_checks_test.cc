@@ -12,7 +12,7 @@ class TlsChecksTest : public ::testing::Test {
 
   TlsChecksTest() {
     for (const std::string name : {"a", "b"}) {
-      const CertificateFacts own{.fingerprint = name, .name = "member", .ca = "old"};
+      const CertificateFacts own{.fingerprint = name, .name = "member", .cas = {"old"}};
       const std::vector<CaFacts> cas = {{.id = "old", .name = "old"}};
       const TlsFacts tls{
           .time_ms = kNowMs,
@@ -27,10 +27,10 @@ class TlsChecksTest : public ::testing::Test {
 
   TlsFacts& at(std::size_t member) { return *facts_.members.at(member).pages->tls; }
   static CertificateFacts certificate(const std::string& fingerprint) {
-    return {.fingerprint = fingerprint, .name = "app", .expires_s = kFarAway, .ca = "old"};
+    return {.fingerprint = fingerprint, .name = "app", .expires_s = kFarAway, .cas = {"old"}};
   }
   static AcceptedFacts accepted(const std::string& fingerprint, std::int64_t connected_ms) {
-    return {"client", "h", certificate(fingerprint), {}, 0, connected_ms};
+    return {"client", "h", certificate(fingerprint), {}, 0, connected_ms, connected_ms};
   }
   std::string text_of(Findings (*check)(const Facts&)) {
     std::string text;
@@ -50,6 +50,22 @@ TEST_F(TlsChecksTest, NamesARejectedClientUntilItHasConnected) {
   EXPECT_NE(text_of(check_rejected), "");
   at(1).accepted = {accepted("y", kNowMs)};
   EXPECT_EQ(text_of(check_rejected), "");
+  at(0).accepted = {accepted("y", 1)};  // So another process on that host has this certificate.
+  EXPECT_NE(text_of(check_rejected), "");
+}
+
+TEST_F(TlsChecksTest, ComparesTheMembersFiles) {
+  EXPECT_EQ(text_of(check_tls_files) + text_of(check_peer_certificates), "");
+  at(0).uses[0].revocations = "hash";
+  EXPECT_TRUE(text_of(check_tls_files).contains("none on b; one list on a"));
+  at(1).uses[1].reload_error = "b.key: no key";
+  EXPECT_TRUE(text_of(check_tls_files).contains("b could not load"));
+  at(1).uses[1].own.cas = {"intermediate", "old"};
+  EXPECT_EQ(text_of(check_peer_certificates), "");
+  at(1).uses[0].own = {.fault = "unknown authority"};
+  EXPECT_TRUE(text_of(check_peer_certificates).contains("the client port of b"));
+  at(1).uses[1].own.name = "stranger";
+  EXPECT_TRUE(text_of(check_peer_certificates).contains("The peer certificate of b"));
 }
 
 TEST_F(TlsChecksTest, TellsAClientWithoutACertificateFromAScan) {
@@ -77,15 +93,15 @@ TEST_F(TlsChecksTest, ForgetsAnOldCertificateOnlyAfterItsLastConnection) {
 }
 
 TEST_F(TlsChecksTest, JudgesOurMembersByTheirFilesAndGosByTheirLastHandshake) {
-  AcceptedFacts stream{"peer", "10.0.0.2", certificate("x"), {"b"}, 1, 1};
+  AcceptedFacts stream{"peer", "10.0.0.2", certificate("x"), {"b"}, 1, 1, 1};
   stream.certificate.fault = "unknown authority";
   at(0).accepted = {stream};
   EXPECT_EQ(text_of(check_peer_certificates), "");
-  at(1).uses[1].own.ca = "";
+  at(1).uses[1].own.cas.clear();
   EXPECT_TRUE(text_of(check_peer_certificates).starts_with("The peer certificate of b is not"));
   at(0).uses[1].cas.push_back({.id = "of b", .name = "of b"});
   EXPECT_EQ(text_of(check_peer_certificates), "");
-  EXPECT_TRUE(text_of(check_rotation).contains("peer CA file of a, but not in that of b"));
+  EXPECT_TRUE(text_of(check_tls_files).contains("peer CA file of a, but not in that of b"));
   facts_.members[1].state->is_etcdpp = false;
   facts_.members[1].pages.reset();
   EXPECT_TRUE(text_of(check_peer_certificates).contains("b (at its last handshake)"));

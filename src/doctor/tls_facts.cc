@@ -30,7 +30,7 @@ Status read_row(const base::JsonReader& object, CertificateFacts& certificate) {
   TRY(object.read("fingerprint", certificate.fingerprint));
   TRY(object.read("name", certificate.name));
   TRY(object.read("issuer", certificate.issuer));
-  TRY(object.read("ca", certificate.ca));
+  TRY(object.read("cas", certificate.cas));
   TRY(object.read("fault", certificate.fault));
   TRY(object.read("has_older_ca", certificate.has_older_ca));
   TRY(object.read("is_revoked", certificate.is_revoked));
@@ -45,6 +45,7 @@ Status read_row(const base::JsonReader& object, AcceptedFacts& row) {
   TRY(object.read("ip_addresses", addresses));
   row.valid_for.append_range(addresses);
   TRY(read_up_to(object, "connections", row.connections));
+  TRY(read_up_to(object, "first_ms", row.first_ms));
   TRY(read_up_to(object, "connected_ms", row.connected_ms));
   return read_row(object, row.certificate);
 }
@@ -73,6 +74,8 @@ Status read_row(const base::JsonReader& object, TlsUseFacts& use) {
   TRY(object.read("verifies", use.verifies));
   TRY(object.read("allowed_names", use.allowed_names));
   TRY(object.read("limits_hostnames", use.limits_hostnames));
+  TRY(object.read("revocations", use.revocations));
+  TRY(object.read("reload_error", use.reload_error));
   TRY(read_up_to(object, "omitted", use.omitted));
   TRY(read_list(object, "cas", use.cas));
   TRY_ASSIGN(const auto own, object.object("own"));

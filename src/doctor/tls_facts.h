@@ -24,7 +24,7 @@ struct CertificateFacts {
   std::string name = {};
   std::string issuer = {};
   std::int64_t expires_s = 0;
-  std::string ca = {};     // The id of the trusted CA at which its chain ends.
+  std::vector<std::string> cas = {};  // The ids of the CAs above it, if it is accepted.
   std::string fault = {};  // Why the member would reject it now.
   bool has_older_ca = false;
   bool is_revoked = false;
@@ -36,6 +36,8 @@ struct TlsUseFacts {
   std::vector<std::string> allowed_names = {};
   bool limits_hostnames = false;
   std::vector<CaFacts> cas = {};
+  std::string revocations = {};  // A hash; it is empty without any.
+  std::string reload_error = {};
   CertificateFacts own = {};
   std::int64_t omitted = 0;  // So many certificates are missing in the list.
 };
@@ -46,6 +48,7 @@ struct AcceptedFacts {
   CertificateFacts certificate = {};
   std::vector<std::string> valid_for = {};  // The hosts of a peer's certificate.
   std::int64_t connections = 0;
+  std::int64_t first_ms = 0;
   std::int64_t connected_ms = 0;
 };
 

@@ -24,7 +24,8 @@ struct TrustedCa {
 
 // How a certificate would fare in a new handshake.
 struct Standing {
-  std::string ca = {};     // The id of the trusted CA at which its chain ends, if it is accepted.
+  // If it is accepted, the ids of the CAs above it, as far as the chain and the file have them.
+  std::vector<std::string> cas = {};
   std::string fault = {};  // Why it would be rejected.
   bool has_older_ca = false;  // The file has a newer root than that of its chain.
   bool is_revoked = false;
@@ -35,6 +36,7 @@ struct AcceptedCertificate {
   Certificate certificate;
   Standing standing;
   std::size_t connections = 0;    // Those that are open.
+  std::int64_t first_ms = 0;      // The first handshake.
   std::int64_t connected_ms = 0;  // The last handshake.
 };
 
@@ -53,6 +55,8 @@ struct Census {
   std::vector<std::string> allowed_common_names;
   bool limits_hostnames = false;
   std::vector<TrustedCa> cas;  // It is empty without a file of CAs.
+  std::string revocations;     // A hash of the revoked serial numbers; empty without any.
+  std::string reload_error;    // Why the newest files are not in use.
   std::optional<Certificate> own;
   Standing own_standing;  // The other end would find this, if it had the same files.
   std::vector<AcceptedCertificate> accepted;

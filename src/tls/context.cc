@@ -98,8 +98,10 @@ void Context::note_rejected(const Session* session, const std::string& host, Rej
 Census Context::census() {
   std::unique_lock lock(mutex_);
   const std::shared_ptr<const Loaded> files = loaded_;
+  std::string failure = failed_ ? failure_ : "";
   lock.unlock();
   Census census = census_of(*files, role_);
+  census.reload_error = std::move(failure);
   roster_->add_to(census);
   return census;
 }
@@ -149,6 +151,19 @@ void Context::refresh() {
     if (events_.reload_failed) events_.reload_failed();
   }
   failed_ = true;
+  failure_ = etcd::describe(loaded.error());
+  take_revocations();
+}
+
+// A leaked key must not stay valid because another file is broken.
+void Context::take_revocations() {
+  if (settings_.crl_file.empty()) return;
+  auto revoked = read_revoked(settings_.crl_file);
+  if (!revoked || *revoked == loaded_->revoked) return;
+  auto files = std::make_shared<Loaded>(*loaded_);
+  files->revoked = std::move(*revoked);
+  loaded_ = std::move(files);
+  roster_->judge_again(*loaded_);
 }
 
 void Context::tell_expiry() const {

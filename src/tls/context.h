@@ -18,12 +18,12 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/result.h"
-#include "tls/census.h"
 #include "tls/session.h"
 #include "tls/settings.h"
 
 namespace etcd::tls {
 
+struct Census;
 class Roster;
 
 // Which end of a connection.
@@ -70,6 +70,7 @@ class Context {
   std::shared_ptr<const Loaded> current();
   std::vector<Stamp> stamps() const;
   void refresh();
+  void take_revocations();
   void tell_expiry() const;
 
   const Role role_;
@@ -85,6 +86,7 @@ class Context {
   std::vector<Stamp> stamps_;
   std::int64_t read_ns_ = 0;  // when the files were last read
   bool failed_ = false;  // stamps_ are of files that could not be used
+  std::string failure_;  // Why, if so.
 };
 
 }  // namespace etcd::tls

@@ -82,27 +82,6 @@ std::vector<CrlPtr> lists_of(const std::string& text) {
   return lists;
 }
 
-Result<Revoked> read_revoked(const std::string& path) {
-  TRY_ASSIGN(const std::string text, read_file(path));
-  const std::vector<CrlPtr> lists = lists_of(text);
-  if (lists.empty()) return invalid(path, "x509: malformed crl");
-  ERR_clear_error();
-  Revoked all;
-  for (const CrlPtr& list : lists) {
-    const unsigned char* name = nullptr;
-    std::size_t size = 0;
-    X509_NAME_get0_der(X509_CRL_get_issuer(list.get()), &name, &size);
-    const STACK_OF(X509_REVOKED)* const revoked = X509_CRL_get_REVOKED(list.get());
-    for (int i = 0; i < sk_X509_REVOKED_num(revoked); ++i) {
-      const ASN1_INTEGER* const serial = X509_REVOKED_get0_serialNumber(sk_X509_REVOKED_value(revoked, i));
-      const std::string number(reinterpret_cast<const char*>(ASN1_STRING_get0_data(serial)),
-                               static_cast<std::size_t>(ASN1_STRING_length(serial)));
-      all[number].emplace(reinterpret_cast<const char*>(name), size);
-    }
-  }
-  return all;
-}
-
 int version_number(Version version) {
   if (version == Version::kTls13) return TLS1_3_VERSION;
   return version == Version::kTls12 ? TLS1_2_VERSION : 0;
@@ -182,6 +161,28 @@ Status check_pairs(Role role, const Settings& settings) {
 
 }  // namespace
 
+Result<Revoked> read_revoked(const std::string& path) {
+  TRY_ASSIGN(const std::string text, read_file(path));
+  const std::vector<CrlPtr> lists = lists_of(text);
+  if (lists.empty()) return invalid(path, "x509: malformed crl");
+  ERR_clear_error();
+  Revoked all;
+  for (const CrlPtr& list : lists) {
+    const unsigned char* name = nullptr;
+    std::size_t size = 0;
+    X509_NAME_get0_der(X509_CRL_get_issuer(list.get()), &name, &size);
+    const STACK_OF(X509_REVOKED)* const revoked = X509_CRL_get_REVOKED(list.get());
+    for (int i = 0; i < sk_X509_REVOKED_num(revoked); ++i) {
+      const ASN1_INTEGER* const serial =
+          X509_REVOKED_get0_serialNumber(sk_X509_REVOKED_value(revoked, i));
+      const std::string number(reinterpret_cast<const char*>(ASN1_STRING_get0_data(serial)),
+                               static_cast<std::size_t>(ASN1_STRING_length(serial)));
+      all[number].emplace(reinterpret_cast<const char*>(name), size);
+    }
+  }
+  return all;
+}
+
 std::vector<std::string> files_of(Role role, const Settings& settings) {
   std::vector<std::string> files;
   const auto [cert_file, key_file] = certificate_of(role, settings);
@@ -196,7 +197,8 @@ Result<std::shared_ptr<const Loaded>> load(Role role, const Settings& settings) 
   auto loaded = std::make_shared<Loaded>();
   loaded->settings = settings;
   loaded->socket = socket_method();
-  loaded->ssl.reset(SSL_CTX_new(role == Role::kServer ? TLS_server_method() : TLS_client_method()));
+  loaded->ssl =
+      SslContextPtr(SSL_CTX_new(role == Role::kServer ? TLS_server_method() : TLS_client_method()));
   SSL_CTX* const ssl = loaded->ssl.get();
   CHECK(ssl != nullptr);
   TRY(set_rules(ssl, settings));

@@ -17,15 +17,16 @@ namespace etcd::tls {
 
 struct Loaded {
   Settings settings;
-  BioMethodPtr socket;  // before `ssl`: it outlives what uses it
-  SslContextPtr ssl;
-  std::unique_ptr<const Trust> trust;  // where certificates are verified
+  std::shared_ptr<BIO_METHOD> socket;  // before `ssl`: it outlives what uses it
+  std::shared_ptr<SSL_CTX> ssl;
+  std::shared_ptr<const Trust> trust;  // where certificates are verified
   Revoked revoked;
   std::optional<std::int64_t> expires_s;  // this side's own certificate
   std::vector<std::string> damaged;       // files of which some entries were left out
 };
 
 Result<std::shared_ptr<const Loaded>> load(Role role, const Settings& settings);
+Result<Revoked> read_revoked(const std::string& path);
 // The files that load() reads.
 std::vector<std::string> files_of(Role role, const Settings& settings);
 

@@ -28,6 +28,7 @@ std::shared_ptr<void> Roster::add(Connection connection, const Loaded& files) {
     Standing standing = standing_of(*connection.chain, shown_by_, files);
     Entry entry{{std::move(connection.host), connection.certificate, std::move(standing)},
                 std::move(connection.chain)};
+    entry.accepted.first_ms = now_ms();
     lock.lock();
     found = entries_.emplace(key, std::move(entry)).first;
   } else if (found->second.sockets.empty()) {

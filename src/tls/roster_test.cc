@@ -76,7 +76,7 @@ TEST_F(RosterTest, CountsConnectionsAndKeepsADepartedClientForADay) {
   Ends first = connect(app_);
   Ends second = connect(app_);
   EXPECT_EQ(listed("app").connections, 2U);
-  EXPECT_EQ(listed("app").standing.ca, server_->census().cas.at(0).id);
+  EXPECT_EQ(listed("app").standing.cas.at(0), server_->census().cas.at(0).id);
   now_ += 2 * Roster::kKeepDeparted;
   first.reset();
   second.reset();
@@ -113,6 +113,17 @@ TEST_F(RosterTest, ClosesOnlyTheConnectionsOfARevokedCertificate) {
   EXPECT_FALSE(revoked->talk());
   EXPECT_FALSE(late->talk());
   EXPECT_TRUE(kept->talk());
+}
+
+TEST_F(RosterTest, TakesARevocationWhileAnotherFileIsBroken) {
+  const Ends revoked = connect(app_);
+  std::ofstream(folder_.path("server.key")) << "half a file";
+  old_ca_.revoke("crl", {app_.cert_file});
+  reload();
+  EXPECT_FALSE(revoked->talk());
+  EXPECT_EQ(cause_for(app_), Rejection::kRevoked);
+  EXPECT_TRUE(connect(other_)->talk());
+  EXPECT_NE(server_->census().reload_error.find("server.key"), std::string::npos);
 }
 
 TEST_F(RosterTest, NamesTheCauseOfARejection) {

@@ -78,7 +78,7 @@ std::optional<Refusal> judge_shown(const STACK_OF(X509)* shown, const ShownRules
   if (auto refusal = find_revoked(shown, rules.revoked)) return refusal;
   const ChainCertificate& trusted = *verdict.chain.back();
   if (is_revoked_by_issuer(trusted, rules.revoked)) return revocation(trusted.x509, rules.revoked);
-  if (rules.on_accepted) rules.on_accepted(trusted);
+  if (rules.on_accepted) rules.on_accepted(verdict.chain);
   return std::nullopt;
 }
 

@@ -43,8 +43,8 @@ struct ShownRules {
   const Revoked& revoked;
   bool is_from_client = false;
   std::string name_fault = {};  // why the first one is not valid for the dialled host; empty: it is
-  // If they are accepted, it gets the trusted certificate at which their chain ends.
-  std::function<void(const ChainCertificate& ca)> on_accepted = {};
+  // If they are accepted, it gets their chain, which ends with a trusted certificate.
+  std::function<void(const Chain& chain)> on_accepted = {};
 };
 
 // The first of `shown` is the peer's own certificate. Returns nothing if they are accepted.

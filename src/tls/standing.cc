@@ -14,13 +14,15 @@ namespace etcd::tls {
 
 namespace {
 
-constexpr std::size_t kCaIdBytes = 8;
+std::string short_hash_of(std::string_view bytes) {
+  constexpr std::size_t kHashBytes = 8;
+  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
+  SHA256(reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size(), digest.data());
+  return base::to_hex({reinterpret_cast<const char*>(digest.data()), kHashBytes});
+}
 
 std::string id_of_ca(const ChainCertificate& ca) {
-  const std::string identity = std::string(ca.subject).append(ca.public_key);
-  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
-  SHA256(reinterpret_cast<const unsigned char*>(identity.data()), identity.size(), digest.data());
-  return base::to_hex({reinterpret_cast<const char*>(digest.data()), kCaIdBytes});
+  return short_hash_of(std::string(ca.subject).append(ca.public_key));
 }
 
 // Returns null if no CA of another name has signed it.
@@ -32,24 +34,22 @@ const ChainCertificate* parent_of(const ChainCertificate& ca, const Certificates
   return nullptr;
 }
 
-// Two CAs may have signed each other, so the steps are limited.
-const ChainCertificate& root_of(const ChainCertificate& ca, const Certificates& trusted) {
-  const ChainCertificate* root = &ca;
-  for (std::size_t step = 0; step < trusted.all().size(); ++step) {
-    const ChainCertificate* const parent = parent_of(*root, trusted);
-    if (parent == nullptr) break;
-    root = parent;
-  }
-  return *root;
+// Continues the chain with the trusted CAs above it. Two CAs may have signed each other.
+Chain up_to_root(Chain chain, const Certificates& trusted) {
+  for (const ChainCertificate* parent = parent_of(*chain.back(), trusted);
+       parent != nullptr && std::ranges::count(chain, parent) == 0;
+       parent = parent_of(*parent, trusted))
+    chain.push_back(parent);
+  return chain;
 }
 
 // Of CAs that are equally old, the one that was appended to the file counts as the newest.
-bool is_below_older_root(const ChainCertificate& ca, const Certificates& trusted) {
+std::string id_of_newest_root(const Certificates& trusted) {
   const ChainCertificate* newest = &trusted.all().front();
   for (const ChainCertificate& one : trusted.all()) {
     if (one.valid_from_s >= newest->valid_from_s) newest = &one;
   }
-  return id_of_ca(root_of(ca, trusted)) != id_of_ca(root_of(*newest, trusted));
+  return id_of_ca(*up_to_root({newest}, trusted).back());
 }
 
 bool has_ca_file(const Loaded& files) {
@@ -74,14 +74,17 @@ Standing standing_of(const ShownChain& chain, Role shown_by, const Loaded& files
   std::optional<Refusal> refusal = find_revoked(chain.get(), files.revoked);
   if (!refusal && has_ca_file(files)) {
     const Certificates& trusted = files.trust->certificates();
-    const auto note_ca = [&](const ChainCertificate& ca) {
-      standing.ca = id_of_ca(ca);
-      standing.has_older_ca = is_below_older_root(ca, trusted);
+    const auto note_cas = [&](const Chain& verified) {
+      const Chain all = up_to_root(verified, trusted);
+      // A trusted certificate is its own CA.
+      for (std::size_t i = all.size() > 1 ? 1 : 0; i < all.size(); ++i)
+        standing.cas.push_back(id_of_ca(*all[i]));
+      standing.has_older_ca = standing.cas.back() != id_of_newest_root(trusted);
     };
     refusal = judge_shown(chain.get(), {.trusted = trusted,
                                         .revoked = files.revoked,
                                         .is_from_client = shown_by == Role::kClient,
-                                        .on_accepted = note_ca});
+                                        .on_accepted = note_cas});
     ERR_clear_error();
   }
   if (!refusal) return standing;
@@ -93,6 +96,9 @@ Census census_of(const Loaded& files, Role role) {
   census.verifies = files.trust != nullptr;
   census.allowed_common_names = files.settings.allowed_common_names;
   census.limits_hostnames = !files.settings.allowed_hostnames.empty();
+  std::string serials;
+  for (const auto& [serial, issuers] : files.revoked) serials += base::to_hex(serial) + ' ';
+  if (!serials.empty()) census.revocations = short_hash_of(serials);
   if (const auto chain = own_chain_in(files)) {
     census.own = describe(sk_X509_value(chain->get(), 0));
     census.own_standing = standing_of(*chain, role, files);

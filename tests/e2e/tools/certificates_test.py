@@ -8,13 +8,12 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
+from e2e.tools.secure_site import Site, as_client, copy_files
 from harness.cluster import Cluster
 from harness.control_plane import ControlPlane
 from harness.host import Host
 from harness.shell import Shell
 from harness.system import eventually, run
-
-from e2e.tools.secure_site import Site, as_client, copy_files
 
 pytestmark = pytest.mark.cluster(restarts=False)
 

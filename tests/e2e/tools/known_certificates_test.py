@@ -6,15 +6,14 @@ import json
 from pathlib import Path
 
 import pytest
+from e2e.tools.secure_site import Site, as_client, copy_files
 from harness.cluster import Cluster
 from harness.network import address
 from harness.system import eventually
 
-from e2e.tools.secure_site import Site, as_client, copy_files
-
 pytestmark = pytest.mark.cluster(restarts=False)
 
-CHECKS = {"rejected", "client-certificates", "peer-certificates", "rotation", "peer-port"}
+CHECKS = {"tls-files", "rejected", "client-certificates", "peer-certificates", "rotation", "peer-port"}
 
 
 def findings(site: Site) -> str:
@@ -128,6 +127,7 @@ def test_closes_the_connections_of_revoked_certificates(
         sh.retry(f"{endpoints} etcdctl put key secret")
         kept.wait_for("secret")
         expect(site, "the certificate is revoked")
+        expect(site, "revoked certificates: none on m3; one list on m1 and m2")
         assert "secret" not in revoked.output()
     own = " ".join(f"ETCDCTL_{name}={last.root}/etc/root.{end}" for name, end in (("CERT", "crt"), ("KEY", "key")))
     assert sh(f"{own} ETCDCTL_ENDPOINTS={last.client_url} etcdctl get key --consistency s") == ""
