@@ -375,7 +375,7 @@ void Kv::propose(rpc::UnaryCall call, RequestType type, node::RequestKind kind,
   proposal.requester = requester_of(info);
   proposal.is_canceled = info.origin.is_canceled;
   context_.quotas.admit(std::move(write->quotas), std::move(proposal),
-                        [&lane, &info, cost = write->cost.cost](node::Proposal admitted) {
+                        [&lane, &info, cost = write->cost.cost](node::Proposal&& admitted) {
                           lane.write(info, cost, std::move(admitted));
                         });
 }

@@ -1,5 +1,6 @@
 #include "api/lane.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -32,7 +33,7 @@ Lane::Lane(rpc::Loop& loop, node::Node& node, const Options& options, const Watc
 
 void Lane::write(const rpc::CallInfo& call, std::int64_t cost, node::Proposal proposal,
                  WritePurpose purpose) {
-  proposal.requester = requester_of(call);
+  if (proposal.requester == node::Requester::kMember) proposal.requester = requester_of(call);
   proposal.is_canceled = call.origin.is_canceled;
   writes_.write(call.origin, cost, std::move(proposal), now(), purpose);
 }
@@ -45,6 +46,7 @@ void Lane::end_pass() {
     ask_for_readers(static_cast<node::Requester>(i));
   status_is_fresh_ = false;
   db_status_is_fresh_ = false;
+  member_count_ = 0;
 }
 
 void Lane::ask_for_readers(node::Requester requester) {
@@ -70,6 +72,11 @@ const node::DbStatus& Lane::db_status() {
   if (!db_status_is_fresh_) db_status_ = node_.db_status();
   db_status_is_fresh_ = true;
   return db_status_;
+}
+
+std::size_t Lane::member_count() {
+  if (member_count_ == 0) member_count_ = std::max<std::size_t>(node_.cluster()->members.size(), 1);
+  return member_count_;
 }
 
 apply::ResponseHeader Lane::header(Revision revision, Term term) {

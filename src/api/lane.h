@@ -81,6 +81,7 @@ class Lane {
   // As of this pass.
   const node::NodeStatus& status();
   const node::DbStatus& db_status();
+  std::size_t member_count();  // At least 1.
   // The newest there is. Until the next call.
   const auth::View& users() { return users_.get(); }
   CallerMemory& callers() { return callers_; }
@@ -132,6 +133,7 @@ class Lane {
   CallerMemory callers_;
   node::NodeStatus status_;
   node::DbStatus db_status_;
+  std::size_t member_count_ = 0;  // 0 until it is asked for in this pass.
   bool status_is_fresh_ = false;
   bool db_status_is_fresh_ = false;
 };

@@ -59,9 +59,10 @@ Findings findings_in(const Facts& facts, const DebugPages& pages) {
     return findings;
   findings.push_back(
       {.severity = Severity::kAdvice,
-       .text = text::format("The largest prefix of the nearly full database is {}. A quota would "
-                            "stop its growth, and keep the other prefixes writable.",
-                            quoted_if_odd(largest)),
+       .text = text::format(
+           "The largest prefix of the nearly full database is {}. A quota would stop its growth, "
+           "and keep the other prefixes writable. It is a write, so set it while no alarm is up.",
+           quoted_if_odd(largest)),
        .only_if = "puts below it may fail",
        .commands = {command_for(facts, {"quota", "set", "--force", "--", largest,
                                         text::format("{}MB", bytes / kMegabyte + 1)})},

@@ -161,7 +161,7 @@ void LocalClient::propose(node::Proposal proposal, const Costs& costs) const {
     proposal.requester = node::Requester::kWaitingClient;
     proposal.is_canceled = is_canceled_;
   }
-  auto hand_over = [&lane, account = account_, window = costs.window](node::Proposal admitted) {
+  auto hand_over = [&lane, account = account_, window = costs.window](node::Proposal&& admitted) {
     window ? lane.write_step({.account = account}, *window, std::move(admitted))
            : lane.propose(std::move(admitted));
   };

@@ -49,11 +49,14 @@ struct PrefixQuotas::Claim {
   std::size_t taken = 0;  // The first charges are taken from their windows.
   node::Proposal proposal{};
   Propose propose;
+  node::ProposeCallback done;  // The proposal's own callback, once it is passed on.
 };
 
 namespace {
 
 constexpr std::int64_t kWindowsPerLimit = 10;
+// The overhead of the revisions does not make an ordinary request huge.
+constexpr std::size_t kRequestSlackBytes = 128 * base::kRevisionOverheadBytes;
 
 // Only rare paths decode the request again.
 template <typename Use>
@@ -69,13 +72,13 @@ auto with_writes_of(const node::Proposal& proposal, Use use) {
   return use({.deletes = {&erase, 1}});
 }
 
-std::string full_prefix_text(const Quota& quota, const mvcc::ReadView& view) {
+std::string refusal_text(const Quota& quota, const QuotaUse& use, std::int64_t write_bytes) {
   const auto size = [](std::int64_t bytes) {
     return base::human_bytes(static_cast<std::uint64_t>(bytes));
   };
-  const QuotaUse use = QuotaUse::below(quota.prefix, view);
   const std::string remedy =
-      use.newest_bytes < quota.limit_bytes
+      use.bytes < quota.limit_bytes ? "this write would add " + size(write_bytes) + ", so split it"
+      : use.newest_bytes < quota.limit_bytes
           ? "a compaction would free " + size(use.bytes - use.newest_bytes)
           : "a compaction alone would not help, so delete keys and then compact";
   return text::format("etcdserver: the quota of the prefix {} is exceeded: it uses {} of {}; {}",
@@ -139,7 +142,7 @@ PrefixQuotas::ClaimPtr PrefixQuotas::claim(Lane& lane, const KeyWrites& writes) 
 }
 
 // This member may not have applied yet that a quota was set, or that a user has lost the role root.
-void PrefixQuotas::admit(ClaimPtr claim, node::Proposal proposal, Propose propose) {
+void PrefixQuotas::admit(ClaimPtr claim, node::Proposal&& proposal, Propose&& propose) {
   claim->proposal = std::move(proposal);
   claim->propose = std::move(propose);
   Lane& lane = claim->lane;
@@ -153,7 +156,7 @@ void PrefixQuotas::admit(ClaimPtr claim, node::Proposal proposal, Propose propos
 
 // The view is taken after the windows, so each earlier write of this member counts in one of them.
 void PrefixQuotas::take_windows(ClaimPtr claim) {
-  const auto members = std::max<std::int64_t>(std::ssize(node_.cluster()->members), 1);
+  const auto members = static_cast<std::int64_t>(claim->lane.member_count());
   QuotaWindow::Need need;
   for (; claim->taken < claim->charges.size(); ++claim->taken) {
     const auto& [quota, bytes] = claim->charges[claim->taken];
@@ -178,15 +181,28 @@ Status PrefixQuotas::check(Claim& claim, const mvcc::ReadView& view) {
       return check_quota_keys(writes, who, claim.lane.users(), view);
     }));
   }
+  const Quota* refusing = nullptr;
+  std::string refusal;
   for (const auto& [quota, bytes] : claim.charges) {
-    if (!quota->is_full(view)) continue;
-    TRY(with_writes_of(claim.proposal, [&](const KeyWrites& writes) {
-      return check_may_put(writes, who, claim.lane.users());
-    }));
-    ++quota->window->refusals;
-    return fail(Errc::kNoSpaceQuota, full_prefix_text(*quota, view));
+    // With ignore_value, a write may add far more than any request has. Such a write must fit even
+    // if each member admits one.
+    const bool is_huge = std::cmp_greater(bytes, options_.max_request_bytes + kRequestSlackBytes);
+    if (!is_huge && !quota->is_full(view)) continue;
+    const QuotaUse use = QuotaUse::below(quota->prefix, view);
+    const auto members = static_cast<std::int64_t>(claim.lane.member_count());
+    if (is_huge && use.bytes + members * bytes <= quota->limit_bytes) continue;
+    // The text names a quota that a compaction would not relieve, if there is one.
+    if (refusing != nullptr && use.newest_bytes < quota->limit_bytes) continue;
+    refusing = quota;
+    refusal = refusal_text(*quota, use, bytes);
+    if (use.newest_bytes >= quota->limit_bytes) break;
   }
-  return {};
+  if (refusing == nullptr) return {};
+  TRY(with_writes_of(claim.proposal, [&](const KeyWrites& writes) {
+    return check_may_put(writes, who, claim.lane.users());
+  }));
+  ++refusing->window->refusals;
+  return fail(Errc::kNoSpaceQuota, std::move(refusal));
 }
 
 void PrefixQuotas::wait_for_window(ClaimPtr claim, const QuotaWindow::Need& need) {
@@ -210,11 +226,11 @@ void PrefixQuotas::resume(ClaimPtr claim) {
 
 // A write with an unknown outcome keeps its bytes until this member has caught up with the cluster.
 void PrefixQuotas::pass_on(ClaimPtr claim) {
-  node::Proposal proposal = std::move(claim->proposal);
+  node::Proposal& proposal = claim->proposal;
   Propose propose = std::move(claim->propose);
-  claim->proposal.done = std::move(proposal.done);
+  claim->done = std::move(proposal.done);
   proposal.done = [claim = std::move(claim)](Result<base::Rope> response) mutable {
-    node::ProposeCallback done = std::move(claim->proposal.done);
+    node::ProposeCallback done = std::move(claim->done);
     if (may_still_be_applied(response)) {
       Lane& lane = claim->lane;
       lane.loop().post([&lane, kept = std::move(claim)]() mutable {

@@ -29,7 +29,8 @@ class PrefixQuotas {
     void operator()(Claim* claim) const;
   };
   using ClaimPtr = std::unique_ptr<Claim, DeleteClaim>;
-  using Propose = base::UniqueFunction<void(node::Proposal)>;
+  // It must move the proposal away before the callback can run.
+  using Propose = base::UniqueFunction<void(node::Proposal&&)>;
 
   // Both must outlive it, and the loops must have stopped before it is destroyed.
   PrefixQuotas(node::Node& node, const Options& options) : node_(node), options_(options) {}
@@ -42,7 +43,7 @@ class PrefixQuotas {
   // Calls `propose` on the claim's loop, within this call or later. Otherwise, the proposal's
   // callback gets kNoSpaceQuota with its text, an error of check_quota_keys() or of a read barrier,
   // kTimeout or kCanceled. The proposal is a Put, a DeleteRange or a Txn.
-  void admit(ClaimPtr claim, node::Proposal proposal, Propose propose);
+  void admit(ClaimPtr claim, node::Proposal&& proposal, Propose&& propose);
 
   // The table belongs to the view.
   struct State {

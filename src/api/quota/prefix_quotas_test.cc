@@ -75,6 +75,26 @@ TEST_F(PrefixQuotasTest, RefusesEachWriteThatMayPutBelowAFullPrefix) {
   EXPECT_EQ(fate("KV/Put", put("k/b")), "proposed");
 }
 
+TEST_F(PrefixQuotasTest, CountsTheValuesThatAPutKeeps) {
+  store_.put(key_for("k"), "3MB");
+  etcdserverpb::TxnRequest txn;
+  for (const char* key : {"k1", "k2"}) {
+    store_.put(key, std::string(1'000'000, 'v'));
+    auto& kept = *txn.add_success()->mutable_request_put() = put(key, 0);
+    kept.set_ignore_value(true);
+  }
+  EXPECT_TRUE(fate("KV/Txn", txn).contains("this write would add 2.0 MB"));
+  store_.put(key_for("k"), "5MB");
+  EXPECT_EQ(fate("KV/Txn", txn), "proposed");
+}
+
+TEST_F(PrefixQuotasTest, NamesTheQuotaThatACompactionWouldNotRelieve) {
+  for (const char* prefix : {"k", "k1"}) store_.put(key_for(prefix), "1000");
+  for (const char* key : {"k1", "k2"}) store_.put(key, std::string(1000, 'v'));
+  store_.erase("k1");
+  EXPECT_TRUE(fate("KV/Put", put("k1")).contains("delete keys"));
+}
+
 TEST_F(PrefixQuotasTest, LetsWritesWaitForTheWindowAndJudgesThemThen) {
   store_.put(key_for("k"), "10000");
   begin_put("k1", 500);

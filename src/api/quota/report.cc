@@ -29,7 +29,8 @@ bool covers_below_root(const mvcc::IndexView& index, std::string_view prefix,
                        std::string_view root) {
   return std::ranges::any_of(kVitalResources, [&](std::string_view resource) {
     const std::string keys = std::string(root).append(resource);
-    return overlap(prefix, keys) && mvcc::usage_of_prefix(index, keys).revisions > 0;
+    return overlap(prefix, keys) &&
+           (root == mvcc::kKubernetesPrefix || mvcc::usage_of_prefix(index, keys).revisions > 0);
   });
 }
 
@@ -58,11 +59,18 @@ std::string quotas_text(const PrefixQuotas::State& state, std::string_view prefi
     return base::human_bytes(static_cast<std::uint64_t>(bytes));
   };
   std::string lines;
+  const auto add_line = [&](const std::string& used, const std::string& limit,
+                            const std::string& of) {
+    lines += text::format("{:>12}{:>12}  {}\n", used, limit,
+                          of.empty() ? R"("")" : base::escaped_text(of));
+  };
   for (const Quota& quota : state.table->quotas()) {
     if (!overlap(quota.prefix, prefix)) continue;
-    lines +=
-        text::format("{:>12}{:>12}  {}\n", size(QuotaUse::below(quota.prefix, *state.view).bytes),
-                     size(quota.limit_bytes), base::escaped_text(quota.prefix));
+    add_line(size(QuotaUse::below(quota.prefix, *state.view).bytes), size(quota.limit_bytes),
+             quota.prefix);
+  }
+  for (const InvalidQuota& invalid : state.table->invalid()) {
+    if (overlap(invalid.prefix, prefix)) add_line("", "invalid", invalid.prefix);
   }
   return lines.empty() ? "" : text::format("\n{:>12}{:>12}  PREFIX\n{}", "USED", "QUOTA", lines);
 }

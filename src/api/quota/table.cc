@@ -1,6 +1,8 @@
 #include "api/quota/table.h"
 
 #include <algorithm>
+#include <array>
+#include <bit>
 #include <utility>
 
 #include "base/byte_size.h"
@@ -15,7 +17,7 @@ namespace etcd::api {
 namespace {
 
 // Sums of limits and of written bytes must not overflow.
-constexpr std::uint64_t kMaxLimitBytes = std::uint64_t{1} << 60;
+constexpr std::uint64_t kMaxLimitBytes = 1'000'000'000'000'000;
 
 Result<std::int64_t> read_limit(const mvcc::ReadView& view, const mvcc::KeyState& state) {
   TRY_ASSIGN(const std::string_view record, view.read(state));
@@ -26,6 +28,20 @@ Result<std::int64_t> read_limit(const mvcc::ReadView& view, const mvcc::KeyState
   const auto bytes = base::parse_byte_size(base::trimmed(kv.value));
   if (!bytes || *bytes == 0) return fail(Errc::kInvalid, "its value is not a size above 0");
   return static_cast<std::int64_t>(std::min(*bytes, kMaxLimitBytes));
+}
+
+// Words order as their texts do, unless they are equal.
+std::uint64_t word_after(std::string_view shared, std::string_view text) {
+  std::array<char, sizeof(std::uint64_t)> bytes{};
+  text.copy(bytes.data(), bytes.size(), shared.size());
+  static_assert(std::endian::native == std::endian::little);
+  return std::byteswap(std::bit_cast<std::uint64_t>(bytes));
+}
+
+// Each prefix of a key is also a prefix of the last quota that is not above the key.
+const Quota* first_prefix_from(const Quota* last, std::string_view key) {
+  while (last != nullptr && !key.starts_with(last->prefix)) last = last->outer;
+  return last;
 }
 
 }  // namespace
@@ -69,21 +85,27 @@ QuotaTable::QuotaTable(const mvcc::ReadView& view, const QuotaTable* previous)
       invalid_.push_back({std::move(prefix), describe(limit.error())});
       continue;
     }
-    const Quota* const outer = longest_prefix_of(prefix);
+    const Quota* const outer =
+        first_prefix_from(quotas_.empty() ? nullptr : &quotas_.back(), prefix);
     const Quota* const before = previous != nullptr ? previous->longest_prefix_of(prefix) : nullptr;
     auto window = before != nullptr && before->prefix == prefix ? before->window
                                                                 : std::make_shared<QuotaWindow>();
-    const Quota& quota = quotas_.emplace_back(std::move(prefix), *limit, outer, std::move(window));
-    by_prefix_.push_back({quota.prefix, &quota});
+    quotas_.emplace_back(std::move(prefix), *limit, outer, std::move(window));
   }
+  if (quotas_.empty()) return;
+  shared_ = quotas_.front().prefix;
+  shared_ = {shared_.begin(), std::ranges::mismatch(shared_, quotas_.back().prefix).in1};
+  for (const Quota& quota : quotas_)
+    by_prefix_.push_back({word_after(shared_, quota.prefix), &quota});
 }
 
-// Each prefix of the key is also a prefix of the last entry that is not above the key.
 const Quota* QuotaTable::longest_prefix_of(std::string_view key) const {
-  const auto after = std::ranges::upper_bound(by_prefix_, key, {}, &Entry::prefix);
-  const Quota* quota = after == by_prefix_.begin() ? nullptr : std::prev(after)->quota;
-  while (quota != nullptr && !key.starts_with(quota->prefix)) quota = quota->outer;
-  return quota;
+  if (!key.starts_with(shared_)) return nullptr;
+  const std::uint64_t word = word_after(shared_, key);
+  const auto after = std::ranges::partition_point(by_prefix_, [&](const Entry& entry) {
+    return entry.word != word ? entry.word < word : entry.quota->prefix <= key;
+  });
+  return after == by_prefix_.begin() ? nullptr : first_prefix_from(std::prev(after)->quota, key);
 }
 
 const Quota* QuotaTable::innermost(std::string_view key) const {

@@ -59,7 +59,7 @@ class QuotaTable {
 
  private:
   struct Entry {
-    std::string_view prefix;
+    std::uint64_t word;  // The eight bytes after shared_, which decide most comparisons.
     const Quota* quota;
   };
 
@@ -67,6 +67,7 @@ class QuotaTable {
 
   const std::uint64_t version_;
   std::deque<Quota> quotas_;
+  std::string_view shared_;  // All prefixes begin with it.
   std::vector<Entry> by_prefix_;
   std::vector<InvalidQuota> invalid_;
 };

@@ -42,22 +42,28 @@ class QuotaTableTest : public ::testing::Test {
 };
 
 TEST_F(QuotaTableTest, FindsAllQuotasThatApplyToAKey) {
-  std::set<std::string, std::greater<>> prefixes = {""};
-  for (int i = 0; i < 40; ++i) prefixes.insert(draw_key());
-  for (const std::string& prefix : prefixes) set(prefix, "1");
-  const QuotaTable table(*rig_.view(), nullptr);
-  for (int i = 0; i < 1000; ++i) {
-    const std::string key = draw_key();
-    std::vector<std::string> expected;
-    std::ranges::copy_if(prefixes, std::back_inserter(expected),
-                         [&](const std::string& prefix) { return key.starts_with(prefix); });
-    std::vector<std::string> found;
-    for (const Quota* quota = table.innermost(key); quota != nullptr; quota = quota->outer)
-      found.push_back(quota->prefix);
-    EXPECT_EQ(found, expected) << key;
+  for (const std::string shared : {"/shared/", ""}) {
+    const auto draw = [&] {
+      return shared + draw_key() + std::string(rng_.below(3) * 4, '\0') + draw_key().substr(1);
+    };
+    rig_.erase(base::kQuotaKeys, base::kQuotaKeysEnd);
+    std::set<std::string, std::greater<>> prefixes = {shared};
+    for (int i = 0; i < 200; ++i) prefixes.insert(draw());
+    for (const std::string& prefix : prefixes) set(prefix, "1");
+    const QuotaTable table(*rig_.view(), nullptr);
+    for (int i = 0; i < 2000; ++i) {
+      const std::string key = draw().substr(rng_.one_in(10) ? 1 : 0);
+      std::vector<std::string> expected;
+      std::ranges::copy_if(prefixes, std::back_inserter(expected),
+                           [&](const std::string& prefix) { return key.starts_with(prefix); });
+      std::vector<std::string> found;
+      for (const Quota* quota = table.innermost(key); quota != nullptr; quota = quota->outer)
+        found.push_back(quota->prefix);
+      ASSERT_EQ(found, expected) << key;
+    }
+    EXPECT_EQ(table.innermost("compact_rev_key"), nullptr);
+    EXPECT_EQ(table.innermost("/etcdpp/quota/a"), nullptr);
   }
-  EXPECT_EQ(table.innermost("compact_rev_key"), nullptr);
-  EXPECT_EQ(table.innermost("/etcdpp/quota/a"), nullptr);
 }
 
 TEST_F(QuotaTableTest, CountsAsANaiveModelDoesAcrossCompactionsAndRestarts) {

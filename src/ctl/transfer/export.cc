@@ -19,7 +19,7 @@ class Exporter {
   explicit Exporter(Session& session) : session_(session) {}
 
   cli::Outcome run(const std::string& prefix, std::int64_t revision) {
-    cli::QuotaFilter quotas(prefix);
+    cli::QuotaFilter quotas(std::vector{prefix});
     const client::RangeReader::Options options{
         .on_key =
             [&](const client::KeyValue& kv) {

@@ -232,7 +232,7 @@ class Mirror {
   client::Client& from_;
   BatchWriter writer_;
   const MirrorOptions& options_;
-  cli::QuotaFilter quotas_{options_.prefix};
+  cli::QuotaFilter quotas_{std::vector{options_.prefix, options_.dest_prefix}};
   rpc::Timer report_;
   std::deque<client::Event> waiting_;
   std::size_t waiting_bytes_ = 0;

@@ -71,7 +71,7 @@ cli::Outcome export_past(const ExportFlags& flags, ArchiveCall call) {
   const auto keys = read_exported_keys(flags, call);
   if (!keys) return outcome_of(fail(keys.error()));
   if (keys->entries().empty()) cli::note("Warning: no key matches");
-  cli::QuotaFilter quotas(call.words.empty() ? "" : call.words.front());
+  cli::QuotaFilter quotas(call.words);
   for (const PastKeys::Entry& entry : keys->entries()) {
     if (quotas.leaves_out(entry.first)) continue;
     auto kv = keys->read(entry);

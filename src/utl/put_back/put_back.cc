@@ -77,10 +77,8 @@ class PutBack {
     std::vector<const PastKeys::Entry*> entries = past_.keys.in_order_of_creation();
     counts_.with_lease = std::erase_if(entries, [](auto* one) { return one->second.lease != 0; });
     std::erase_if(entries, [](auto* one) { return kube::is_controller_lease(one->first); });
-    if (std::ranges::none_of(past_.selection.prefixes, base::is_quota_key)) {
-      cli::QuotaFilter quotas;
-      std::erase_if(entries, [&](auto* one) { return quotas.leaves_out(one->first); });
-    }
+    cli::QuotaFilter quotas(past_.selection.prefixes);
+    std::erase_if(entries, [&](auto* one) { return quotas.leaves_out(one->first); });
     counts_.keys = entries.size();
     for (const PastKeys::Entry* const entry : entries) target_.note_root_in(entry->first);
     const auto entry_of = [](const PastKeys::Entry* one) -> const auto& {

@@ -27,6 +27,10 @@ def quotas_at(cluster: Cluster, host: Host) -> dict[str, int]:
     return {one["prefix"]: one["used_bytes"] for one in page.get("quotas", [])}
 
 
+def expect_use(cluster: Cluster, host: Host, use: dict[str, int]) -> None:
+    eventually(f"{host.name} counts {use}", lambda: quotas_at(cluster, host) == use)
+
+
 def test_stops_one_prefix_until_it_is_cleaned_up(cluster: Cluster, ours: Path) -> None:
     hosts = cluster.bootstrap(ours, ours, ours)
     first, sh = Shell(hosts[0]), Shell(hosts[2])
@@ -120,7 +124,7 @@ def test_counts_as_a_model_does_across_compactions_restarts_and_snapshots(
         taken = {key: sum(len(key) + (n or 0) + 64 for n in ns) for key, ns in revisions.items()}
         model = {p: sum(n for key, n in taken.items() if key.startswith(p)) for p in prefixes}
         for host in hosts:
-            eventually(f"{host.name} has {model}", lambda h=host, m=model: quotas_at(cluster, h) == m)
+            expect_use(cluster, host, model)
     assert other.count_lines("applied snapshot")
 
 
@@ -166,7 +170,8 @@ def test_keeps_equal_hashes_beside_the_last_release(
 def test_copies_quotas_only_on_request(cluster: Cluster, ours: Path) -> None:
     (source,), (target,) = cluster.bootstrap(ours), cluster.bootstrap(ours)
     sh, there = Shell(source), f"ETCDCTL_ENDPOINTS={target.client_url}"
-    sh("etcdctl quota set /a/ 1MB; etcdctl put /a/b 1; etcdctl snapshot save saved.db")
+    sh("etcdctl quota set /a/ 1MB; etcdctl quota set /x/ 1MB; etcdctl put /a/b 1")
+    sh("etcdctl snapshot save saved.db")
     for export in ("etcdctl export", "etcdutl export --from saved.db"):
         assert sh.exits(0, export, "are left out").stdout.count("\n") == 1
     sh.exits(0, f"etcdctl export /etcdpp/quota/ | {there} etcdctl import", "imported 0 keys")
@@ -175,7 +180,7 @@ def test_copies_quotas_only_on_request(cluster: Cluster, ours: Path) -> None:
         sh("etcdctl quota set /b/ 1MB; etcdctl put /a/c 1")
         sh.retry(f"{there} etcdctl get /a/c", "/a/c")
     assert quotas_at(cluster, target) == {}
-    sh(f"{there} etcdutl put-back /etcdpp/quota/ --from saved.db --write")
+    sh(f"{there} etcdutl put-back / /etcdpp/quota//a/ --from saved.db --write")
     assert list(quotas_at(cluster, target)) == ["/a/"]
 
 
