@@ -338,7 +338,11 @@ TEST_F(DoctorTest, ListsWhatGosEtcdDoesNotReport) {
       "cluster-state.";
   EXPECT_TRUE(says("Not checked: " + others)) << text();
   c_.peer_urls = {"https://c:2380"};
-  EXPECT_TRUE(says("Not checked: ca-certificates, key-usage, " + others)) << text();
+  EXPECT_TRUE(
+      says("Not checked: ca-certificates, key-usage, tls-files, rejected, client-certificates, "
+           "peer-certificates, rotation, peer-port, " +
+           others))
+      << text();
 }
 
 TEST_F(DoctorTest, ReportsEachBrokenLinkOnce) {

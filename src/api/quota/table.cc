@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <array>
-#include <bit>
 #include <utility>
 
+#include "base/big_endian.h"
 #include "base/byte_size.h"
 #include "base/go_text.h"
 #include "base/quota_keys.h"
@@ -34,8 +34,7 @@ Result<std::int64_t> read_limit(const mvcc::ReadView& view, const mvcc::KeyState
 std::uint64_t word_after(std::string_view shared, std::string_view text) {
   std::array<char, sizeof(std::uint64_t)> bytes{};
   text.copy(bytes.data(), bytes.size(), shared.size());
-  static_assert(std::endian::native == std::endian::little);
-  return std::byteswap(std::bit_cast<std::uint64_t>(bytes));
+  return base::load_big_endian(bytes.data());
 }
 
 // Each prefix of a key is also a prefix of the last quota that is not above the key.
