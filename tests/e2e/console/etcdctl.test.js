@@ -76,6 +76,9 @@ browserTest(
     await card(page, 'Memory').getByText(/MB/).waitFor();
     await show(page, 'activity');
     await see(page, "etcd-3 runs Go's etcd");
+    const [holder, port, issuer, expires] = (await rowsOf(page, 'Certificates'))[0];
+    assert.deepEqual([holder, port, issuer], ['root@127.0.0.1', 'client', 'ca']);
+    assert.match(expires, /^\d{4}-\d\d-\d\d /);
     await show(page, 'key?key=/app/a/b');
     assert.match((await rowsOf(page, 'Changed by'))[0][0], /^root@127/);
 

@@ -32,6 +32,24 @@ browserTest('draws areas in proportion to `etcdctl space`', async ({ rig, visit 
   await assertAreas('/data/6/');
 });
 
+browserTest('lists the quotas, the fullest first', async ({ rig, visit }) => {
+  const member = await rig.member();
+  await rig.connect(member).putAll([
+    ['/a/key', 'x'.repeat(830)],
+    ['/b/key', 'x'.repeat(1930)],
+    ['/etcdpp/quota//a/', '1000'],
+    ['/etcdpp/quota//b/', '1000'],
+    ['/etcdpp/quota/<b>', 'much'],
+  ]);
+  const page = await visit(member);
+  await show(page, 'space');
+  assert.deepEqual(await rowsOf(page, 'Quotas'), [
+    ['<b>', '', '', '', 'Limits nothing: its value is not a size above 0'],
+    ['/b/', '2 kB', '2 kB', '1 kB', 'Full'],
+    ['/a/', '900 B', '900 B', '1 kB', '90 %'],
+  ]);
+});
+
 browserTest('puts a flooding client first, and charts its calls', async ({ rig, visit }) => {
   const member = await rig.member();
   await rig.connect(member, '127.0.0.2').put('/quiet/a/b', '');
