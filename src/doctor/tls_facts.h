@@ -25,7 +25,7 @@ struct CertificateFacts {
   std::string issuer = {};
   std::int64_t expires_s = 0;
   std::vector<std::string> cas = {};  // The ids of the CAs above it, if it is accepted.
-  std::string fault = {};  // Why the member would reject it now.
+  std::string fault = {};             // Why the member would reject it now.
   bool has_older_ca = false;
   bool is_revoked = false;
 };

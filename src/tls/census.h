@@ -26,7 +26,7 @@ struct TrustedCa {
 struct Standing {
   // If it is accepted, the ids of the CAs above it, as far as the chain and the file have them.
   std::vector<std::string> cas = {};
-  std::string fault = {};  // Why it would be rejected.
+  std::string fault = {};     // Why it would be rejected.
   bool has_older_ca = false;  // The file has a newer root than that of its chain.
   bool is_revoked = false;
 };
