@@ -61,7 +61,7 @@ std::shared_ptr<const ShownChain> own_chain_in(const Loaded& files) {
   X509* const own = SSL_CTX_get0_certificate(files.ssl.get());
   if (own == nullptr) return nullptr;
   STACK_OF(X509)* others = nullptr;
-  SSL_CTX_get0_chain_certs(files.ssl.get(), &others);
+  SSL_CTX_get0_chain_certs(files.ssl.get(), static_cast<void*>(&others));
   auto chain = std::make_shared<ShownChain>(others);
   X509_add_cert(chain->get(), own, X509_ADD_FLAG_UP_REF | X509_ADD_FLAG_PREPEND);
   return chain;
