@@ -103,7 +103,7 @@ const Row* find_row(Errc errc) {
 
 bool is_quota_error(const Error& error) {
   return (error.code == Errc::kNoSpaceQuota || error.code == Errc::kLeaseProvided) &&
-         !error.detail.empty();
+         error.detail.starts_with("etcdserver: ");
 }
 
 rpc::GrpcStatus to_status(const Error& error) {
