@@ -211,8 +211,9 @@ void LogWriter::take_in() {
     if (!piece) return give_up(piece.error());
     add(*piece, one.arrived_ns + kGiveWayNs);
   }
-  // A new chain has no pieces, but a full storage takes none either.
-  if (phase_ == Phase::kWriting && !unstored_ && !has_put_failed_) note_nothing_waits();
+  if (phase_ != Phase::kWriting || unstored_) return;
+  // A new chain has no pieces. After a failure, only its base shows that the storage works again.
+  if (!has_put_failed_ || writing()->base) note_nothing_waits();
 }
 
 void LogWriter::note_nothing_waits() {

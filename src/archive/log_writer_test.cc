@@ -197,6 +197,24 @@ TEST_F(LogWriterTest, LogsAnOutageOnceAndItsEnd) {
   EXPECT_LT(member_.writer().lag_seconds(), 2);
 }
 
+// Without writes, no log file shows that the storage works again.
+TEST_F(LogWriterTest, IsNotBehindOnceANewChainHasItsBaseAfterAnOutage) {
+  const auto idle_for_seconds = [&](int seconds) {
+    for (; seconds > 0; --seconds) {
+      member_.writer().step();
+      clock_.advance_ms(1000);
+    }
+  };
+  store_.set_rule([](const std::string&) { return TroubledStore::Trouble::kFullDisk; });
+  run_for_seconds(15);
+  idle_for_seconds(30);
+  EXPECT_GT(member_.writer().lag_seconds(), 30);
+  store_.set_rule({});
+  member_.write_base(store_);
+  idle_for_seconds(2);
+  EXPECT_EQ(member_.writer().behind_seconds(), 0);
+}
+
 // As with --archive-interval=1m, which saves requests to S3.
 TEST_F(LogWriterTest, StoresMuchBeforeALongIntervalIsOver) {
   testing::ArchivedReplica busy(store_, clock_, 2,
