@@ -190,8 +190,9 @@ def test_advises_a_quota_unless_kubernetes_needs_the_prefix(
 ) -> None:
     (host,) = cluster.bootstrap(ours, QUOTA_BACKEND_BYTES="10000000")
     sh = Shell(host)
-    for key in ("/registry/leases/a/b", *(f"{prefix}default/{n}" for n in range(17))):
-        cluster.client.call(host, "kv/put", {"key": encoded(key), "value": encoded("v" * 470_000)})
+    # A commit rewrites the last values. Large ones would leave enough free pages to raise the alarm.
+    for key in ("/registry/leases/a/b", *(f"{prefix}default/{n}" for n in range(172))):
+        cluster.client.call(host, "kv/put", {"key": encoded(key), "value": encoded("v" * 47_000)})
 
     def commands() -> list[str]:
         findings = json.loads(sh("etcdctl doctor --interval 1s -w json"))["findings"]
