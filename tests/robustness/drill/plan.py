@@ -135,6 +135,8 @@ def draw(seed: int) -> Plan:
     settings = replace(settings, zeroes_fences=chance.random() < 0.5)
     if chance.random() < 0.3:
         rounds.append([Event("fill_prefix", "one", chance.getrandbits(32))])
+    if settings.tls:  # It stays the last round, since later hosts would lack the new CA.
+        rounds.append([Event("change_certificates", "one", chance.getrandbits(32))])
     return Plan(settings, rounds)
 
 

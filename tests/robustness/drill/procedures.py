@@ -13,6 +13,7 @@ from harness.metrics import DIFFERS
 from harness.system import within
 
 from robustness.drill.cancellations import cancel_rejoin, hesitate
+from robustness.drill.certificates import change_certificates
 from robustness.drill.copies import search
 from robustness.drill.emergencies import (
     check_archive_continues,
@@ -453,6 +454,7 @@ LOSSLESS: dict[str, Callable[[Site], None]] = {
     for procedure in (
         *(replace, grow, shrink, upgrade, go_back),
         *(cancel_rejoin, unequal_archive, zero_note, remove_with_data, fill_prefix),
+        change_certificates,
     )
 }
 LOSSY: dict[str, Callable[[Site], None]] = {
