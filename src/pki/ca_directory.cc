@@ -152,7 +152,6 @@ Result<std::vector<ListedCertificate>> CaDirectory::read_records() const {
   for (const std::string& path : tree_->paths_in(kRecordsFolder)) {
     if (!path.ends_with(kCertificateEnding)) continue;
     TRY_ASSIGN(const auto certificates, read_file(path));
-    if (issuer_of(certificates.front()) == nullptr) continue;
     const std::string name = path.substr(path.find('-') + 1);
     add_row(name.substr(0, name.rfind('.')), certificates.front(), "replaced");
   }
@@ -163,6 +162,8 @@ Result<std::vector<ListedCertificate>> CaDirectory::read_records() const {
 
 Result<std::vector<ListedCertificate>> CaDirectory::list() const {
   TRY_ASSIGN(auto rows, read_records());
+  std::erase_if(
+      rows, [&](const ListedCertificate& row) { return issuer_of(row.certificate) == nullptr; });
   std::ranges::sort(rows, {}, [](const ListedCertificate& row) {
     return std::tie(row.name, row.certificate.common_name, row.state, row.certificate.expires);
   });
@@ -249,6 +250,7 @@ Status CaDirectory::renew(const std::string& name) {
   return {};
 }
 
+// Connections outlast a rotation, so the certificates of a former CA may still be in use.
 Status CaDirectory::revoke(const std::string& name) {
   const auto holder = find(name);
   TRY_ASSIGN(const auto rows, read_records());

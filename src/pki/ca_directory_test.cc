@@ -102,6 +102,15 @@ TEST_F(CaDirectoryTest, RevokesTheEarlierCertificatesOfANameToo) {
   EXPECT_EQ(states_of("app"), "revoked revoked valid ");
 }
 
+TEST_F(CaDirectoryTest, RevokesTheCertificatesOfAFormerCaToo) {
+  const Certificate before = read("app/app.crt").front();
+  for (const RotationStep step : {kTrust, kClients, kMembers, kFinish}) ASSERT_TRUE(rotate(step));
+  const Certificate after = read("app/app.crt").front();
+  ASSERT_TRUE(run(&CaDirectory::revoke, "app"));
+  EXPECT_EQ(read_revocations(bytes("m/revoked.crl")).value(),
+            (Revocations{{before.serial, period_.now}, {after.serial, period_.now}}));
+}
+
 TEST_F(CaDirectoryTest, LocksNobodyOutWhoIsOneStepBehind) {
   const std::string old_ca = side("m").issuer;
   int added = 0;
