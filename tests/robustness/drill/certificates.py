@@ -5,13 +5,14 @@ from __future__ import annotations
 from pathlib import Path
 
 from harness.host import Host
+from harness.metrics import metrics_of
 from harness.network import address
 
 from robustness.drill.copies import search
 from robustness.drill.judges import CERTIFICATES, COMMAND, Violation
 from robustness.drill.site import Site
 
-REVOKED = "closed the connections of a revoked certificate"
+CLOSE_TIMEOUT_S = 2  # A member closes its incoming and outgoing connections separately.
 
 
 class Authority:
@@ -74,15 +75,18 @@ def rotate(authority: Authority) -> None:
         authority.install(*site.others(early))
 
 
+def count_peers(host: Host) -> float:
+    metrics = metrics_of(host)
+    return sum(metrics[name] for name in metrics if name.startswith("etcd_network_active_peers"))
+
+
 def revoke(authority: Authority, victim: Host) -> None:
     site, others = authority.site, authority.site.others([victim])
+    site.expect(CERTIFICATES, "all are connected", lambda: count_peers(victim) == len(others))
     authority.cert("revoke", victim.name)
     authority.install(*others)
-    site.expect(
-        CERTIFICATES,
-        f"the connections of {victim.name} are closed",
-        lambda: all(host.count_lines(REVOKED) for host in others),
-    )
+    site.expect(CERTIFICATES, f"{victim.name} is cut off", lambda: count_peers(victim) == 0)
+    site.wait(CLOSE_TIMEOUT_S)
     key = site.client.write(others[0])
     site.wait(3)
     if key in search([victim.disk.db, *victim.disk.segments()]).writes:
