@@ -90,9 +90,7 @@ class Archivist::Access : public archive::Store {
   void see_beginning() {
     const std::vector<archive::Chain> catalog = storage_.catalog();
     owner_.judge(process().check->judge_beginning(catalog));
-    std::vector<archive::KnownWriter> known = process().stage->report().writers.writers;
-    for (const auto& [voter, list] : *process().heard_writers)
-      known.insert(known.end(), list.writers.begin(), list.writers.end());
+    const std::vector<archive::KnownWriter> known = owner_.known_writers();
     process().had_proof = std::ranges::any_of(
         catalog, [&](const archive::Chain& chain) { return vouches_for_a_part(known, chain); });
   }
@@ -226,6 +224,12 @@ node::PeerResponse Archivist::page() const {
 
 std::optional<archive::Writing> Archivist::writing() const {
   return process_ ? process_->stage->writer().writing() : std::nullopt;
+}
+
+std::vector<archive::KnownWriter> Archivist::known_writers() const {
+  std::vector<archive::KnownWriter> known = process_->stage->report().writers.writers;
+  for (const auto& [voter, list] : *process_->heard_writers) known.append_range(list.writers);
+  return known;
 }
 
 bool Archivist::wants_deltas() const {

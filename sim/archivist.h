@@ -47,6 +47,8 @@ class Archivist : public apply::DeltaSink {
   node::PeerResponse page() const;
   // The chain that it writes, if it does.
   std::optional<archive::Writing> writing() const;
+  // The running process's own list, and those that the other voters have sent it.
+  std::vector<archive::KnownWriter> known_writers() const;
 
   bool wants_deltas() const override;
   void take(apply::Delta delta) override;

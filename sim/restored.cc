@@ -65,6 +65,19 @@ bool has_stored_all(Member& member) {
   return is_stored;
 }
 
+// A member without --archive-to neither hears of writers nor keeps its list of them current. If no
+// member can vouch for a branch with a base, it may be a clone's, and the operator must choose.
+bool has_unproven_branch(const std::vector<archive::Chain>& catalog,
+                         const std::vector<archive::KnownWriter>& known) {
+  return std::ranges::any_of(catalog, [&](const archive::Chain& chain) {
+    const auto vouches = [&](const archive::KnownWriter& writer) {
+      return writer.id == archive::writer_of(chain.id) &&
+             (writer.is_live || archive::end_of(chain).index <= writer.index);
+    };
+    return archive::first_base(chain) != nullptr && std::ranges::none_of(known, vouches);
+  });
+}
+
 }  // namespace
 
 // Of the voters that have all that the archive needs, the leader or else the one with the lowest
@@ -114,6 +127,9 @@ void World::check_archive() {
       pass(kNotedWithinNs);
       continue;
     }
+    if (!newest && archive_.was_unknown_to_a_member() &&
+        has_unproven_branch(catalog, writer->archivist()->known_writers()))
+      target.history = writer->archivist()->writing()->chain.id;
     const auto db = std::make_shared<std::optional<bolt::ReadTx>>();
     writer->run([&](node::LocalNode& node) {
       node.read_db([db](const bolt::ReadTx& read) { *db = read; });

@@ -81,6 +81,7 @@ std::optional<policy::ArchiveSettings> SharedArchive::settings_of(int member) {
   std::optional<policy::ArchiveSettings> settings = settings_[member];
   if (settings && is_troubled_ && scheduler_.now_ns() < key_lost_until_ns_)
     settings->has_key = false;
+  if (!settings) was_unknown_to_a_member_ = true;
   return settings;
 }
 

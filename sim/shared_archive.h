@@ -38,6 +38,8 @@ class SharedArchive : public archive::Store {
   // The present settings of the member with that number; nothing if it has no --archive-to.
   std::optional<policy::ArchiveSettings> settings_of(int member);
   void give_all_the_same_settings();
+  // Whether some member has run without --archive-to.
+  bool was_unknown_to_a_member() const { return was_unknown_to_a_member_; }
 
   void set_troubled(bool is_troubled) { is_troubled_ = is_troubled; }
   // How long a step takes that has called the storage.
@@ -79,6 +81,7 @@ class SharedArchive : public archive::Store {
   std::int64_t gone_until_ns_ = 0;
   std::map<std::string, Object> objects_;
   bool has_lacked_proof_ = false;
+  bool was_unknown_to_a_member_ = false;
 };
 
 }  // namespace etcd::sim
