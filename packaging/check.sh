@@ -18,6 +18,7 @@ if [[ -z ${ETCDPP_CHECK_ROOTS:-} ]]; then
     mv "$debians/$release.part.tar" "$debians/$release.tar"
   done
   "$here/check_updates" "$dist"/*.spdx.json  # The only check that needs the network.
+  "$here/../tests/harness/python" -c ''  # Its first call needs the network, and the caller's PATH.
   ETCDPP_CHECK_ROOTS=$(mktemp -d)
   export ETCDPP_CHECK_ROOTS
   trap 'rm -rf "$ETCDPP_CHECK_ROOTS"' EXIT
