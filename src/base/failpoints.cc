@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/go_text.h"
+#include "base/random_number.h"
 
 namespace etcd::base {
 
@@ -64,7 +65,7 @@ Failpoints::Actions Failpoints::real_actions() {
               },
           .draw =
               [] {
-                thread_local std::minstd_rand random{std::random_device()()};
+                thread_local std::minstd_rand random{random_number()};
                 return std::uniform_real_distribution<double>()(random);
               }};
 }

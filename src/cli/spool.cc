@@ -1,7 +1,8 @@
 #include "cli/spool.h"
 
 #include <filesystem>
-#include <random>
+
+#include "base/random_number.h"
 
 namespace etcd::cli {
 
@@ -21,9 +22,7 @@ std::string temporary_path(std::string_view suffix) {
   std::filesystem::path folder = std::filesystem::temp_directory_path(is_missing);
   if (is_missing) folder = "/tmp";  // The error names it if a file is needed.
   // Containers that share the folder have equal process ids.
-  std::random_device random;
-  const std::uint64_t number = std::uint64_t{random()} << 32 | random();
-  return folder / ("etcdutl-" + std::to_string(number) + std::string(suffix));
+  return folder / ("etcdutl-" + std::to_string(base::random_number()) + std::string(suffix));
 }
 
 Status Spool::store(std::string_view value, Place& place) {

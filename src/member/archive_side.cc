@@ -2,12 +2,12 @@
 
 #include <cstdlib>
 #include <filesystem>
-#include <random>
 #include <system_error>
 #include <thread>
 #include <utility>
 
 #include "base/disk_of.h"
+#include "base/random_number.h"
 #include "member/archive_mount.h"
 #include "member/startup.h"
 #include "node/disk_space/spare_space.h"
@@ -115,7 +115,7 @@ void ArchiveSide::start(node::LocalNode& node) {
           .clock = clock_,
           .log = log_,
           .ask_peer = node.options().ask_peer,
-          .new_writer_id = [] { return std::random_device()(); },
+          .new_writer_id = [] { return static_cast<std::uint32_t>(base::random_number()); },
           .wake = [this] { log_thread_.wakeup().notify(); },
           .wake_work = [this] { work_thread_.wakeup().notify(); },
           .has_free_space = has_free_space,

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <filesystem>
 #include <functional>
-#include <random>
 
+#include "base/random_number.h"
 #include "base/volume.h"
 #include "member/archive_source.h"
 #include "member/lifecycle/wanted_members.h"
@@ -36,7 +36,6 @@ std::string source_of_data(const Config& config) {
 // split the one that has grown from it.
 policy::RepairOptions repair_options(const Config& config, base::FileSystem& files,
                                      base::Metrics& metrics, base::Logger& logger) {
-  std::random_device random;
   const bool is_forced = config.maintenance.force_new_cluster;
   policy::RepairOptions options{
       .is_enabled = config.repair.mode != "never" && !is_forced,
@@ -47,7 +46,7 @@ policy::RepairOptions repair_options(const Config& config, base::FileSystem& fil
       .expects_removals =
           config.repair.remove_absent_after > Duration(0) || config.lifecycle.shrink_on_stop,
       .is_unwanted = std::bind_front(is_unwanted, std::cref(config), std::ref(files)),
-      .process = std::uint64_t{random()} << 32 | random() | 1,
+      .process = base::random_number() | 1,
       .free_bytes = base::free_bytes_in,
       .metrics = &metrics,
       .archive_to = config.archive.to,

@@ -1,8 +1,9 @@
 #include "member/trace_exporter.h"
 
 #include <algorithm>
-#include <random>
 #include <utility>
+
+#include "base/random_number.h"
 
 namespace etcd::member {
 
@@ -32,11 +33,6 @@ bool is_retryable(client::Code code) {
   return code == kUnavailable || code == kAborted || code == kOutOfRange || code == kDataLoss;
 }
 
-std::uint64_t random_seed() {
-  std::random_device device;
-  return std::uint64_t{device()} << 32 | device();
-}
-
 }  // namespace
 
 Result<std::unique_ptr<TraceExporter>> TraceExporter::open(const MonitoringConfig& config,
@@ -63,7 +59,7 @@ TraceExporter::TraceExporter(const MonitoringConfig& config, base::Metrics& metr
                                "Spans that were dropped, because the collector was slow or away.")),
       resource_{{"service.name", config.tracing_service_name}},
       tracer_({.samples_per_million = config.tracing_sampling_rate_per_million,
-               .seed = random_seed(),
+               .seed = base::random_number(),
                .dropped = dropped_,
                .on_full_batch = [this] { thread_.wakeup().notify(); }}) {
   if (!config.tracing_instance_id.empty())
@@ -97,7 +93,7 @@ client::Result<trace::ExportResponse> TraceExporter::export_with_backoff(
   for (auto backoff = kFirstExportBackoff;; backoff *= 2) {
     auto sent = collector_->call(request, {.timeout = timeout});
     if (sent || !is_retryable(sent.error().code)) return sent;
-    const auto pause = backoff * static_cast<std::int64_t>(75 + random_seed() % 51) / 100;
+    const auto pause = backoff * static_cast<std::int64_t>(75 + base::random_number() % 51) / 100;
     timeout = deadline - std::chrono::steady_clock::now() - pause;
     if (timeout.count() <= 0 || !loop_.run_for(pause)) return sent;
   }

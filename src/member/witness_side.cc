@@ -2,11 +2,11 @@
 
 #include <chrono>
 #include <memory>
-#include <random>
 #include <system_error>
 #include <thread>
 #include <utility>
 
+#include "base/random_number.h"
 #include "member/threads.h"
 #include "policy/witness/recovery.h"
 #include "policy/witness/witness.h"
@@ -31,11 +31,6 @@ policy::WitnessAccess storage_access() {
   return {s3::open_tickets, run_on_own_thread};
 }
 
-std::uint64_t draw_from_system() {
-  std::random_device random;
-  return std::uint64_t{random()} << 32 | random();
-}
-
 }  // namespace
 
 Result<policy::WitnessOptions> witness_options(const Config& config) {
@@ -43,11 +38,11 @@ Result<policy::WitnessOptions> witness_options(const Config& config) {
   if (location.empty()) return policy::WitnessOptions{.access = storage_access()};
   auto store = s3::open_tickets(location);
   if (!store) return fail(Errc::kInvalid, "--witness: " + describe(store.error()));
-  return policy::WitnessOptions{location, std::move(*store), storage_access(), draw_from_system};
+  return policy::WitnessOptions{location, std::move(*store), storage_access(), base::random_number};
 }
 
 std::string draw_process_name(const Config& config) {
-  return config.cluster.witness.empty() ? "" : ticket::draw_name(draw_from_system);
+  return config.cluster.witness.empty() ? "" : ticket::draw_name(base::random_number);
 }
 
 Status check_forced_start(const Config& config, base::FileSystem& files) {

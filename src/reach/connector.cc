@@ -3,10 +3,10 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <random>
 #include <utility>
 
 #include "base/go_text.h"
+#include "base/random_number.h"
 #include "cli/output.h"
 #include "cli/terminal.h"
 #include "client/core.h"
@@ -162,7 +162,7 @@ client::Options Connector::client_options(std::vector<std::string> endpoints) co
 
 // The default endpoints are in the order of preference.
 void Connector::choose_any_first(client::Options& options) const {
-  if (!has_default_endpoints_) options.first_endpoint = std::random_device()();
+  if (!has_default_endpoints_) options.first_endpoint = base::random_number();
 }
 
 Answer<client::Client*> Connector::client() {

@@ -6,7 +6,7 @@ if(NOT ETCD_SANITIZE)
   target_link_libraries(etcd PRIVATE jemalloc)
 endif()
 # A jemalloc that was built without its profiler complains at each start if it is asked for it.
-if(NOT ETCD_STATIC AND NOT CMAKE_CROSSCOMPILING)
+if(NOT ETCD_STATIC OR CMAKE_CROSSCOMPILING)
   include(CheckCXXSourceRuns)
   set(CMAKE_REQUIRED_LIBRARIES jemalloc)
   check_cxx_source_runs([[

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <random>
 #include <utility>
 
 #include "base/check.h"
@@ -10,6 +9,7 @@
 #include "base/failpoint.h"
 #include "base/new_folders.h"
 #include "base/plant.h"
+#include "base/random_number.h"
 #include "base/wire.h"
 #include "raft/codec.h"
 #include "wal/blank_segments.h"
@@ -35,8 +35,7 @@ std::uint64_t whole_blocks(std::uint64_t bytes) {
 }
 
 std::uint64_t draw_marker_key() {
-  std::random_device device;
-  return (std::uint64_t{device()} << 32 | device()) | 1;
+  return base::random_number() | 1;
 }
 
 // Writes the bytes [begin, end) once more. After a sync that failed, the cache may pass for synced what the disk never got; the next sync

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <chrono>
 #include <memory>
-#include <random>
 #include <thread>
 #include <utility>
 
 #include "base/process_limits.h"
+#include "base/random_number.h"
 #include "base/url.h"
 #include "cli/output.h"
 #include "dns/name_service.h"
@@ -107,7 +107,7 @@ cli::Outcome run_gateway(const GatewayFlags& flags, base::Logger& log) {
       {.endpoints = endpoints,
        .retry_delay = flags.retry_delay,
        .run_blocking = [&](proxy::BlockingJob job) { names.push(std::move(job)); },
-       .rng = base::Rng(std::random_device()())},
+       .rng = base::Rng(base::random_number())},
       log);
   loop.run();
   return {};

@@ -6,7 +6,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <random>
 #include <thread>
 #include <utility>
 
@@ -14,6 +13,7 @@
 #include "api/serving_metrics.h"
 #include "base/metrics.h"
 #include "base/process_limits.h"
+#include "base/random_number.h"
 #include "base/url.h"
 #include "cli/output.h"
 #include "config/validate.h"
@@ -164,7 +164,7 @@ Status run(const GrpcProxyFlags& flags, const std::vector<std::string>& argument
   names.start();
   client::Options to_cluster = client_options(flags, endpoints);
   to_cluster.run_apart = [&](std::function<void()> job) { names.push(std::move(job)); };
-  to_cluster.first_endpoint = std::random_device()();
+  to_cluster.first_endpoint = base::random_number();
   base::Metrics metrics;
   TRY_ASSIGN(const auto members, proxy::Members::open(loop, to_cluster, {}, metrics, log));
   api::ServingMetrics serving(metrics);
