@@ -17,7 +17,7 @@ if [[ -z ${ETCDPP_CHECK_ROOTS:-} ]]; then
     mmdebstrap --quiet --variant=minbase --include=systemd-sysv,dbus "$release" "$debians/$release.part.tar"
     mv "$debians/$release.part.tar" "$debians/$release.tar"
   done
-  "$here/check_updates" "$dist"/*.spdx.json  # The only check that needs the network.
+  "$here/check_updates" "$dist"/*.spdx.json  # It needs the network.
   "$here/../tests/harness/python" -c ''  # Its first call needs the network, and the caller's PATH.
   ETCDPP_CHECK_ROOTS=$(mktemp -d)
   export ETCDPP_CHECK_ROOTS

@@ -5,10 +5,8 @@
 
 #include "api/auth/callers.h"
 #include "api/auth/key_reloader.h"
-#include "api/auth/methods.h"
 #include "api/auth/passwords.h"
 #include "api/auth/read_permit.h"
-#include "api/auth/signature_checks.h"
 #include "api/auth/tokens.h"
 #include "api/auth_service.h"
 #include "api/cluster_service.h"
@@ -24,11 +22,11 @@
 #include "api/lease_service.h"
 #include "api/maintenance.h"
 #include "api/membership_changes.h"
+#include "api/methods.h"
 #include "api/node_metrics.h"
 #include "api/page_service.h"
 #include "api/peer_pages.h"
 #include "api/quota/prefix_quotas.h"
-#include "api/quota_gate.h"
 #include "api/range_stream.h"
 #include "api/redirect/outage_watch.h"
 #include "api/redirect/redirector.h"
@@ -63,34 +61,27 @@ struct Api::Parts {
         stats(options.warn_request_ns, clock, logger),
         slow_reads(options.warn_apply_ns, all_metrics, logger),
         recorder(context),
-        redirector(context,
-                   [this](rpc::UnaryCall call, rpc::GrpcStatus status) {
-                     replies.refuse(std::move(call), std::move(status));
-                   }),
-        replies(context, stats, slow_reads, recorder, redirector),
+        redirector(context),
+        replies(stats, slow_reads, recorder),
         tokens(options.tokens ? options.tokens : simple_tokens(all_metrics, clock, logger)),
         key_reloader(context, tokens),
-        signatures(*tokens, options.verify_elsewhere),
-        callers(context, *tokens, signatures),
+        callers(context, *tokens),
         read_permits(context, callers),
         gate(context, callers, redirector),
-        health(context, gate, replies),
-        quota(context, replies),
-        kv(context, gate, callers, quota, replies),
-        lease(context, gate, callers, quota, replies),
+        health(context, gate),
+        kv(context),
+        lease(context, gate, callers),
         range_streams(context, gate, callers, recorder),
         watches(context, gate, callers, read_permits),
-        changes(node, options, all_metrics, clock, logger),
-        locks(context, gate, callers, replies),
-        elections(context, gate, callers, read_permits, replies),
-        cluster(context, gate, replies, changes),
-        maintenance(context, gate, callers, replies, health),
+        changes(context, all_metrics),
+        elections(context, gate, callers, read_permits, recorder),
+        maintenance(context, gate, health),
         passwords(usable_bcrypt_cost(options.bcrypt_cost, logger), options.hash_elsewhere, clock),
-        auth({context, gate, callers, passwords, *tokens, replies}),
+        auth(passwords, *tokens),
         pages(context, callers, watches, recorder,
               [this](Names names) { return node_metrics.text(names); }),
         page_service(context, callers, recorder, pages),
-        peer_pages(node, changes, callers, options, clock, logger),
+        peer_pages(context, changes, callers),
         corruption_checks(context),
         outage_watch(context, [this](node::Outage outage) {
           health.set_outage(outage);
@@ -100,8 +91,8 @@ struct Api::Parts {
   void end_waiting_calls() {
     watches.stop();
     lease.stop();
-    locks.stop();
     elections.stop();
+    for (const auto& lane : lanes.all()) lane->loop().post([&lane] { lane->long_waits.stop(); });
   }
 
   const Options options;
@@ -119,20 +110,16 @@ struct Api::Parts {
   Replies replies;
   const std::shared_ptr<Tokens> tokens;
   KeyReloader key_reloader;
-  SignatureChecks signatures;
   Callers callers;
   ReadPermits read_permits;
   Gate gate;
   HealthService health;
-  QuotaGate quota;
   Kv kv;
   LeaseService lease;
   RangeStreams range_streams;
   WatchService watches;
   MembershipChanges changes;
-  LockService locks;
   ElectionService elections;
-  ClusterService cluster;
   Maintenance maintenance;
   Passwords passwords;
   AuthService auth;
@@ -141,6 +128,7 @@ struct Api::Parts {
   PeerPages peer_pages;
   CorruptionChecks corruption_checks;
   OutageWatch outage_watch;
+  std::optional<Methods> methods;
   std::optional<LeasePages> lease_pages;  // once there is a peer port
 };
 
@@ -150,20 +138,22 @@ Api::Api(node::Node& node, Options options, std::vector<rpc::Loop*> loops, base:
   node.on_token_events([tokens = parts_->tokens](const auth::TokenEvent& event) { tokens->on_event(event); });
 }
 
-Api::~Api() = default;
+// The variables of a task may refer to any service.
+Api::~Api() {
+  for (const auto& lane : parts_->lanes.all()) lane->tasks.clear();
+}
 
 void Api::register_services(rpc::ServiceTable& table) {
-  Methods methods(table, parts_->gate.rules(), parts_->callers, parts_->redirector,
-                  [&gate = parts_->gate](const rpc::CallInfo& call) {
-                    return gate.lacks_required_leader(call);
-                  });
+  Methods& methods = parts_->methods.emplace(
+      table, Methods::Dependencies{parts_->context, parts_->gate, parts_->callers,
+                                   parts_->redirector, parts_->replies});
   parts_->kv.register_methods(methods);
   parts_->range_streams.register_methods(methods);
   parts_->watches.register_methods(methods);
-  parts_->locks.register_methods(methods);
+  register_lock_service(methods, parts_->recorder);
   parts_->elections.register_methods(methods);
   parts_->lease.register_methods(methods);
-  parts_->cluster.register_methods(methods);
+  register_cluster_service(methods, parts_->changes);
   parts_->maintenance.register_methods(methods);
   parts_->auth.register_methods(methods);
   parts_->health.register_methods(methods);

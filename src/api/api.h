@@ -19,16 +19,13 @@
 
 namespace etcd::api {
 
-// Upper bounds, in seconds, of grpc_server_handling_seconds: for rpc::Options::handling_buckets with extensive metrics.
-std::vector<double> handling_buckets();
-
 class Api {
  public:
   // `node`, `loops`, `metrics`, `clock` and `logger` must outlive it. Call before the loops run.
   Api(node::Node& node, Options options, std::vector<rpc::Loop*> loops, base::Metrics& metrics, base::Clock& clock, base::Logger& logger);
   ~Api();
 
-  // KV, Watch, Lease, Lock, Election, Cluster, Maintenance, Auth, grpc.health.v1.Health.
+  // KV, Watch, Lease, Lock, Election, Cluster, Maintenance, Auth, grpc.health.v1.Health. Once.
   void register_services(rpc::ServiceTable& table);
   // /version, /health, /livez, /readyz, /metrics, /debug/vars, /v3/. `metrics_and_health_only`: what --listen-metrics-urls serve.
   rpc::HttpHandler http_handler(bool metrics_and_health_only = false);

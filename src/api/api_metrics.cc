@@ -4,11 +4,11 @@ namespace etcd::api {
 
 namespace {
 
-const char* text_of(bool success) { return success ? "true" : "false"; }
+const char* success_label(bool success) { return success ? "true" : "false"; }
 
 base::Histogram request_histogram(base::Metrics& metrics, std::string_view type, bool success) {
   return metrics.histogram("etcd_server_request_duration_seconds", "Response latency distribution in seconds for each type.",
-                           base::exponential_buckets(0.001, 2, 14), {{"type", std::string(type)}, {"success", text_of(success)}});
+                           base::exponential_buckets(0.001, 2, 14), {{"type", std::string(type)}, {"success", success_label(success)}});
 }
 
 }  // namespace
@@ -45,7 +45,7 @@ ApiMetrics::ApiMetrics(base::Metrics& metrics)
     }
     range_seconds_[success] =
         metrics.histogram("etcd_server_range_duration_seconds", "The latency distributions of txn.Range",
-                          base::exponential_buckets(0.0001, 2, 20), {{"success", text_of(success)}});
+                          base::exponential_buckets(0.0001, 2, 20), {{"success", success_label(success)}});
   }
 }
 

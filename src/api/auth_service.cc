@@ -1,12 +1,9 @@
 #include "api/auth_service.h"
 
-#include <memory>
 #include <utility>
 
 #include "api/enum_checks.h"
-#include "api/errors.h"
-#include "api/write_cost.h"
-#include "auth/request.h"
+#include "auth/fields.h"
 #include "base/base64.h"
 
 namespace etcd::api {
@@ -17,136 +14,144 @@ constexpr const char* kAuthService = "etcdserverpb.Auth";
 
 using node::RequestKind;
 
+constexpr std::pair<const char*, RequestKind> kPlainAuthMethods[] = {
+    {"AuthStatus", RequestKind::kAuthStatus},
+    {"AuthEnable", RequestKind::kAuthEnable},
+    {"AuthDisable", RequestKind::kAuthDisable},
+    {"UserGet", RequestKind::kAuthUserGet},
+    {"UserList", RequestKind::kAuthUserList},
+    {"UserDelete", RequestKind::kAuthUserDelete},
+    {"UserGrantRole", RequestKind::kAuthUserGrantRole},
+    {"UserRevokeRole", RequestKind::kAuthUserRevokeRole},
+    {"RoleAdd", RequestKind::kAuthRoleAdd},
+    {"RoleGet", RequestKind::kAuthRoleGet},
+    {"RoleList", RequestKind::kAuthRoleList},
+    {"RoleDelete", RequestKind::kAuthRoleDelete},
+    {"RoleGrantPermission", RequestKind::kAuthRoleGrantPermission},
+    {"RoleRevokePermission", RequestKind::kAuthRoleRevokePermission}};
+
+// In etcd's metrics, each of these types begins with "Auth".
+Reply measured_reply(const Call& call, Result<base::Rope> response) {
+  const std::string& method = call.info().method->name;
+  const std::string type = method.starts_with("Auth") ? method : "Auth" + method;
+  call.context.metrics.observe_auth(type.c_str(), response.has_value(), call.age().count());
+  return response;
+}
+
+// The request enters the log as it came, so the state machine must be able to read it.
+rpc::Task<Reply> propose_auth_request(RequestKind kind, Call& call) {
+  const auto decoder = std::bind_front(auth::decode_request, std::to_underlying(kind));
+  CO_TRY_ASSIGN(const auth::Request request, call.decode(decoder));
+  CO_TRY(call.admit());
+  if (auto refusal = refuse_unknown_values(request)) co_return *refusal;
+  co_return measured_reply(call, co_await call.propose({kind, call.request()}));
+}
+
 }  // namespace
 
 void AuthService::register_methods(Methods& methods) {
   methods.add(kAuthService, "Authenticate", Rule::kAnybody,
-              [this](rpc::UnaryCall call) { authenticate(std::move(call)); });
-  methods.add(kAuthService, "UserAdd", Rule::kByLog,
-              [this](rpc::UnaryCall call) { user_add(std::move(call)); });
+              std::bind_front(&AuthService::authenticate, this));
+  methods.add(kAuthService, "UserAdd", Rule::kByLog, std::bind_front(&AuthService::user_add, this));
   methods.add(kAuthService, "UserChangePassword", Rule::kByLog,
-              [this](rpc::UnaryCall call) { user_change_password(std::move(call)); });
-
-  // The names are those that etcd's metrics know.
-  add(methods, "AuthStatus", Rule::kAnybody, {RequestKind::kAuthStatus, "AuthStatus"});
-  const auto add_by_log = [&](const char* method, RequestKind kind, const char* name) { add(methods, method, Rule::kByLog, {kind, name}); };
-  add_by_log("AuthEnable", RequestKind::kAuthEnable, "AuthEnable");
-  add_by_log("AuthDisable", RequestKind::kAuthDisable, "AuthDisable");
-  add_by_log("UserGet", RequestKind::kAuthUserGet, "AuthUserGet");
-  add_by_log("UserList", RequestKind::kAuthUserList, "AuthUserList");
-  add_by_log("UserDelete", RequestKind::kAuthUserDelete, "AuthUserDelete");
-  add_by_log("UserGrantRole", RequestKind::kAuthUserGrantRole, "AuthUserGrantRole");
-  add_by_log("UserRevokeRole", RequestKind::kAuthUserRevokeRole, "AuthUserRevokeRole");
-  add_by_log("RoleAdd", RequestKind::kAuthRoleAdd, "AuthRoleAdd");
-  add_by_log("RoleGet", RequestKind::kAuthRoleGet, "AuthRoleGet");
-  add_by_log("RoleList", RequestKind::kAuthRoleList, "AuthRoleList");
-  add_by_log("RoleDelete", RequestKind::kAuthRoleDelete, "AuthRoleDelete");
-  add_by_log("RoleGrantPermission", RequestKind::kAuthRoleGrantPermission, "AuthRoleGrantPermission");
-  add_by_log("RoleRevokePermission", RequestKind::kAuthRoleRevokePermission, "AuthRoleRevokePermission");
+              std::bind_front(&AuthService::user_change_password, this));
+  for (const auto& [name, kind] : kPlainAuthMethods) {
+    const Rule rule = kind == RequestKind::kAuthStatus ? Rule::kAnybody : Rule::kByLog;
+    methods.add(kAuthService, name, rule, std::bind_front(propose_auth_request, kind));
+  }
 }
 
-// The state machine must be able to read what is proposed.
-void AuthService::add(Methods& methods, const char* method, Rule rule, const Kind& kind) {
-  methods.add(kAuthService, method, rule, [this, kind](rpc::UnaryCall call) {
-    const auto decoded = auth::decode_request(static_cast<std::uint32_t>(kind.kind), call.request().view());
-    if (!decoded) return parts_.replies.refuse(std::move(call), malformed_request(decoded.error()));
-    if (!admit(call)) return;
-    if (auto refused = refuse_unknown_values(*decoded))
-      return parts_.replies.refuse(std::move(call), std::move(*refused));
-    base::SharedBytes bytes = call.request();
-    propose(std::move(call), kind, std::move(bytes));
-  });
+rpc::Task<Reply> AuthService::authenticate(Call& call) {
+  CO_TRY_ASSIGN(auto request, call.decode<client::AuthenticateRequest>());
+  CO_TRY(call.admit(ForLearner::kAllowed));
+  co_return measured_reply(
+      call, co_await log_in(call, std::move(request.name), std::move(request.password)));
 }
 
-bool AuthService::admit(rpc::UnaryCall& call) {
-  const Status admitted = parts_.gate.admit_unary(call.info(), ForLearner::kRefused);
-  if (!admitted) parts_.replies.refuse(std::move(call), admitted.error());
-  return admitted.has_value();
+// The entry makes the token known to all members. If the users have changed by then, the password
+// may have changed, too.
+rpc::Task<Result<base::Rope>> AuthService::log_in(Call& call, std::string user,
+                                                  std::string password) {
+  if (!call.context.node.view_is_linearizable()) CO_TRY(co_await call.read_barrier());
+  for (;;) {
+    const std::uint64_t checked_revision = call.lane.users().revision();
+    CO_TRY(co_await check_password(call, user, password));
+    const auto propose = [&](auto resume) {
+      const base::SharedBytes entry(
+          base::to_proto(auth::AuthenticateRequest{user, {}, tokens_.new_simple_part()}));
+      call.lane.write(call.info(), std::ssize(entry.view()),
+                      {RequestKind::kAuthenticate, entry, call.info().deadline_ns, std::move(resume)},
+                      WritePurpose::kMaintenance);
+    };
+    CO_TRY_ASSIGN(base::Rope response, co_await call.lane.wait_for<base::Rope>(propose));
+    if (call.lane.users().revision() != checked_revision) {
+      call.context.logger.info("revision when password checked became stale; retrying");
+      continue;
+    }
+    if (tokens_.are_simple()) co_return response;
+    CO_TRY_ASSIGN(std::string token, tokens_.sign(user, checked_revision));
+    response.append(base::to_proto(client::AuthenticateResponse{{}, std::move(token)}));
+    co_return response;
+  }
 }
 
-void AuthService::authenticate(rpc::UnaryCall call) {
-  const auto request = auth::decode_authenticate(call.request().view());
-  if (!request) return parts_.replies.refuse(std::move(call), malformed_request(request.error()));
-  if (const Status admitted = parts_.gate.admit_unary(call.info(), ForLearner::kAllowed); !admitted)
-    return parts_.replies.refuse(std::move(call), admitted.error());
-  const Login::Parts parts{parts_.context, parts_.replies, parts_.passwords, parts_.tokens};
-  std::make_shared<Login>(parts, std::string(request->name), std::string(request->password), std::move(call))->start();
+// An unknown user has a hash checked, too. Otherwise the time would show which users exist.
+rpc::Task<Status> AuthService::check_password(Call& call, const std::string& user,
+                                              const std::string& password) {
+  const auth::View& users = call.lane.users();
+  if (!users.enabled()) co_return fail(Errc::kAuthNotEnabled);
+  const auth::UserView* const known = users.find_user(user);
+  Status checked = fail(Errc::kNoPasswordUser);
+  if (known == nullptr || !known->no_password) {
+    const std::string& hash = known != nullptr ? known->password_hash : passwords_.nobodys_hash();
+    checked = co_await passwords_.check(call.info(), {user, password, hash}, call.lane.loop());
+  }
+  if (checked) co_return checked;
+  base::Logger& logger = call.context.logger;
+  const Error& error = checked.error();
+  if (error.code == Errc::kAuthFailed) logger.info("invalid password", {{"user-name", user}});
+  if (error.code == Errc::kAuthFailed || error.code == Errc::kNoPasswordUser)
+    logger.warn("invalid authentication was requested", {{"user", user}, {"error", text_of(error)}});
+  co_return checked;
 }
 
 // A user without a password has none in the log either, whatever was sent.
-void AuthService::user_add(rpc::UnaryCall call) {
-  const auto request = auth::decode_user_add(call.request().view());
-  if (!request) return parts_.replies.refuse(std::move(call), malformed_request(request.error()));
-  if (!admit(call)) return;
-  constexpr Kind kKind{RequestKind::kAuthUserAdd, "AuthUserAdd"};
-  if (request->options && request->options->no_password) {
-    auth::UserAddRequest proposed = *request;
-    proposed.password = {};
-    base::SharedBytes bytes(auth::encode(proposed));
-    return propose(std::move(call), kKind, std::move(bytes));
+rpc::Task<Reply> AuthService::user_add(Call& call) {
+  CO_TRY_ASSIGN(auto request, call.decode<auth::UserAddRequest>());
+  CO_TRY(call.admit());
+  std::string hash;
+  if (!request.options || !request.options->no_password) {
+    CO_TRY_ASSIGN(hash, co_await hash_for_admin(call, request.password));
+    request.hashed_password = hash;
   }
-  propose_hashed(std::move(call), kKind, auth::decode_user_add);
+  request.password = {};
+  const base::SharedBytes entry(base::to_proto(request));
+  co_return measured_reply(call, co_await call.propose({RequestKind::kAuthUserAdd, entry}));
 }
 
-// Without a password a hash is taken as it comes: so etcd lets one be set that was made elsewhere.
-void AuthService::user_change_password(rpc::UnaryCall call) {
-  const auto request = auth::decode_user_change_password(call.request().view());
-  if (!request) return parts_.replies.refuse(std::move(call), malformed_request(request.error()));
-  if (!admit(call)) return;
-  constexpr Kind kKind{RequestKind::kAuthUserChangePassword, "AuthUserChangePassword"};
-  if (request->password.empty()) {
-    base::SharedBytes bytes = call.request();
-    return propose(std::move(call), kKind, std::move(bytes));
+// Without a password, the request's hash is kept. So etcd lets an admin set one from elsewhere.
+rpc::Task<Reply> AuthService::user_change_password(Call& call) {
+  CO_TRY_ASSIGN(auto request, call.decode<auth::UserChangePasswordRequest>());
+  CO_TRY(call.admit());
+  std::string hash;
+  if (!request.password.empty()) {
+    CO_TRY_ASSIGN(hash, co_await hash_for_admin(call, request.password));
+    request = {request.name, {}, hash};
   }
-  propose_hashed(std::move(call), kKind, auth::decode_user_change_password);
+  const base::SharedBytes entry(base::to_proto(request));
+  co_return measured_reply(call,
+                           co_await call.propose({RequestKind::kAuthUserChangePassword, entry}));
 }
 
-template <typename Request>
-void AuthService::propose_hashed(rpc::UnaryCall call, const Kind& kind, Result<Request> (*decode)(std::string_view)) {
-  for_admin(std::move(call), [this, kind, decode](rpc::UnaryCall admins) {
-    std::string password(decode(admins.request().view())->password);
-    auto done = [this, kind, decode, call = std::move(admins)](const Result<std::string>& hash) mutable {
-      if (!hash) return parts_.replies.answer(std::move(call), RequestType::kOther, fail(hash.error()));
-      const std::string hashed = base::base64_encode(*hash);
-      Request proposed = *decode(call.request().view());
-      proposed.password = {};
-      proposed.hashed_password = hashed;
-      base::SharedBytes bytes(auth::encode(proposed));
-      propose(std::move(call), kind, std::move(bytes));
-    };
-    parts_.passwords.hash(std::move(password), parts_.context.lanes.here().loop(), std::move(done));
-  });
-}
-
-// Who is none here may have become one at another member just now.
-void AuthService::for_admin(rpc::UnaryCall call, base::UniqueFunction<void(rpc::UnaryCall)> next) {
-  if (parts_.callers.check_admin(call.info())) return next(std::move(call));
-  const rpc::CallInfo& info = call.info();
-  parts_.context.lanes.here().read_barrier(
-      info, [this, call = std::move(call), next = std::move(next)](const Status& barrier) mutable {
-        const Status may = barrier ? parts_.callers.check_admin(call.info()) : barrier;
-        may ? next(std::move(call))
-            : parts_.replies.answer(std::move(call), RequestType::kOther, fail(may.error()));
-      });
-}
-
-void AuthService::propose(rpc::UnaryCall call, const Kind& kind, base::SharedBytes request) {
-  auto who = parts_.callers.identity(call.info());
-  if (!who) return parts_.replies.refuse(std::move(call), who.error());
-  const rpc::CallInfo& info = call.info();
-  const std::int64_t cost = write_cost(request.size());
-  base::RequestProgress* const progress = &call.progress();
-  auto done = [this, name = kind.name, call = std::move(call)](Result<base::Rope> response) mutable {
-    parts_.context.metrics.observe_auth(name, response.has_value(), parts_.replies.since_start_ns(call));
-    parts_.replies.answer(std::move(call), RequestType::kOther, std::move(response));
-  };
-  parts_.context.lanes.here().write(info, cost,
-                                    {.kind = kind.kind,
-                                     .request = std::move(request),
-                                     .deadline_ns = info.deadline_ns,
-                                     .done = std::move(done),
-                                     .who = std::move(*who),
-                                     .progress = progress});
+// The caller may just have become an admin through another member.
+rpc::Task<Result<std::string>> AuthService::hash_for_admin(Call& call, std::string_view password) {
+  if (!call.callers.check_admin(call.info())) {
+    CO_TRY(co_await call.read_barrier());
+    CO_TRY(call.callers.check_admin(call.info()));
+  }
+  CO_TRY_ASSIGN(const std::string hash,
+                co_await passwords_.hash(std::string(password), call.lane.loop()));
+  co_return base::base64_encode(hash);
 }
 
 }  // namespace etcd::api

@@ -1,6 +1,6 @@
 // ClientSlots: limits how many jobs of each client are under way. The others wait, in order.
 //
-// Owner: a Lane, on its loop. A client is its rpc::Client::id.
+// Owner: a Lane, on its loop. A client is its rpc::Client::id, or the number of a connection.
 #pragma once
 
 #include <cstddef>
@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/unique_function.h"
+#include "rpc/wait.h"
 
 namespace etcd::api {
 
@@ -24,6 +25,10 @@ class ClientSlots {
   void take(std::uint64_t client, Start start) {
     clients_[client].waiting.push_back(std::move(start));
     start_waiting(client);
+  }
+  // The same for a task on `loop`.
+  rpc::Wait<> take(rpc::Loop& loop, std::uint64_t client) {
+    return {loop, [&](rpc::Resume<void> resume) { take(client, std::move(resume)); }};
   }
   void give_back(std::uint64_t client) {
     --clients_.at(client).running;

@@ -4,8 +4,6 @@
 #include <array>
 #include <utility>
 
-#include "api/auth/callers.h"
-#include "api/errors.h"
 #include "api/messages.h"
 #include "base/url.h"
 #include "cluster/identity.h"
@@ -17,7 +15,7 @@ namespace {
 
 constexpr const char* kService = "etcdserverpb.Cluster";
 constexpr std::int64_t kNsPerSecond = 1'000'000'000;
-constexpr std::int64_t kPromoteAgainNs = 100'000'000;
+constexpr std::chrono::milliseconds kPromoteRetryPause(100);
 
 Result<std::vector<std::string>> checked_urls(const std::vector<std::string>& texts) {
   const auto urls = base::parse_member_urls(std::vector<std::string_view>(texts.begin(), texts.end()));
@@ -37,147 +35,117 @@ bool may_have_taken_effect(const Error& error) {
   return std::ranges::count(kUndecided, error.code) > 0;
 }
 
-}  // namespace
-
-void ClusterService::register_methods(Methods& methods) {
-  methods.add(kService, "MemberList", Rule::kKnown, [this](rpc::UnaryCall call) { member_list(std::move(call)); });
-  methods.add(kService, "MemberAdd", Rule::kAdmin, [this](rpc::UnaryCall call) { member_add(std::move(call)); });
-  methods.add(kService, "MemberRemove", Rule::kAdmin, [this](rpc::UnaryCall call) { member_remove(std::move(call)); });
-  methods.add(kService, "MemberUpdate", Rule::kAdmin, [this](rpc::UnaryCall call) { member_update(std::move(call)); });
-  methods.add(kService, "MemberPromote", Rule::kAdmin, [this](rpc::UnaryCall call) { member_promote(std::move(call)); });
+// Without a leader, the checks of a change tell the operator more than a retry would. The check
+// comes before the decoding, because a list of empty URLs takes 16 times its size in memory.
+Status admit_change(const Call& call) {
+  return call.admit(node::will_last(call.lane.status().outage) ? Needs::kLog : Needs::kNothing);
 }
 
-// Without a leader, the checks of a change tell the operator more than a retry would.
-bool ClusterService::admit_change(rpc::UnaryCall& call) {
-  const bool leaves = node::will_last(context_.lanes.here().status().outage);
-  return admit(call, leaves ? Needs::kLog : Needs::kNothing);
-}
-
-bool ClusterService::admit(rpc::UnaryCall& call, Needs needs) {
-  const Status admitted = gate_.admit_unary(call.info(), ForLearner::kRefused, needs);
-  if (!admitted) replies_.refuse(std::move(call), admitted.error());
-  return admitted.has_value();
-}
-
-void ClusterService::member_list(rpc::UnaryCall call) {
-  const auto linearizable = decode_member_list(call.request().view());
-  if (!linearizable) return replies_.refuse(std::move(call), malformed_request(linearizable.error()));
-  if (!admit(call, Needs::kNothing)) return;
-  if (!*linearizable) return list_now(std::move(call));
-  const rpc::CallInfo& info = call.info();
-  context_.lanes.here().read_barrier(
-      info, [this, call = std::move(call)](const Status& barrier) mutable {
-        const Status may = barrier ? gate_.check_rule(call.info()) : barrier;
-        if (!may) return replies_.answer(std::move(call), RequestType::kOther, fail(may.error()));
-        list_now(std::move(call));
-      });
+// The call's progress tells the request log whether the outcome is known.
+template <typename Change>
+auto recorded_change(Call& call, Change change) -> rpc::Task<decltype(change.await_resume())> {
+  call.progress().raft_ns = call.lane.loop().now_ns();
+  auto outcome = co_await change;
+  if (outcome || !may_have_taken_effect(outcome.error()))
+    call.progress().work_ns = call.context.clock.monotonic_ns();
+  co_return outcome;
 }
 
 // The header has no revision, because members are not part of the key space. Members are published
 // before the view, so a list that is read after the header is at least as new as its term.
-apply::ResponseHeader ClusterService::header_now() {
-  return context_.lanes.here().header(Revision(0), context_.node.view()->term());
+client::MemberListResponse members_now(const Call& call) {
+  client::MemberListResponse list{call.header(), to_message(call.context.node.cluster()->members)};
+  list.header.revision = 0;
+  return list;
 }
 
-void ClusterService::list_now(rpc::UnaryCall call) {
-  const apply::ResponseHeader header = header_now();
-  replies_.answer(std::move(call), RequestType::kOther,
-                  encode_member_list(header, context_.node.cluster()->members));
-}
-
-MembershipChanges::Done ClusterService::answer_with_members(rpc::UnaryCall call, std::optional<cluster::Member> added) {
-  rpc::Loop& loop = context_.lanes.here().loop();
-  call.progress().raft_ns = loop.now_ns();
-  return [this, &loop, call = std::move(call),
-          added = std::move(added)](Result<std::vector<cluster::Member>> members) mutable {
-    loop.post([this, call = std::move(call), added = std::move(added),
-               members = std::move(members)]() mutable {
-      if (members || !may_have_taken_effect(members.error()))
-        call.progress().work_ns = context_.clock.monotonic_ns();
-      if (!members)
-        return replies_.answer(std::move(call), RequestType::kOther, fail(members.error()));
-      const apply::ResponseHeader header = header_now();
-      replies_.answer(std::move(call), RequestType::kOther, added ? encode_member_add(header, *added, *members) : encode_member_list(header, *members));
-    });
-  };
-}
-
-// A member's id has the time in it, so that the same URLs may come back as another member.
-void ClusterService::member_add(rpc::UnaryCall call) {
-  const auto request = decode_member_change(call.request().view());
-  if (!request) return replies_.refuse(std::move(call), malformed_request(request.error()));
-  if (!admit_change(call)) return;
-  const auto urls = checked_urls(request->peer_urls);
-  if (!urls) return replies_.refuse(std::move(call), urls.error());
-  const cluster::Member member{.id = cluster::member_id(*urls, "", context_.clock.wall_ns() / kNsPerSecond),
-                               .peer_urls = *urls,
-                               .is_learner = request->is_learner};
-  const std::int64_t deadline_ns = call.info().deadline_ns;
-  changes_.add(member, deadline_ns, answer_with_members(std::move(call), member));
-}
-
-void ClusterService::member_remove(rpc::UnaryCall call) {
-  const auto request = decode_member_change(call.request().view());
-  if (!request) return replies_.refuse(std::move(call), malformed_request(request.error()));
-  if (!admit_change(call)) return;
-  const std::int64_t deadline_ns = call.info().deadline_ns;
-  changes_.remove(request->id, deadline_ns, answer_with_members(std::move(call)));
-}
-
-void ClusterService::member_update(rpc::UnaryCall call) {
-  const auto request = decode_member_change(call.request().view());
-  if (!request) return replies_.refuse(std::move(call), malformed_request(request.error()));
-  if (!admit_change(call)) return;
-  const auto urls = checked_urls(request->peer_urls);
-  if (!urls) {
-    // etcd, which takes any text for a URL, looks for the member alone.
-    const bool is_known = context_.node.cluster()->find(request->id) != nullptr;
-    return replies_.refuse(std::move(call), is_known ? urls.error() : Error{Errc::kMemberNotFound});
+rpc::Task<Reply> member_list(Call& call) {
+  CO_TRY_ASSIGN(const auto request, call.decode<client::MemberListRequest>());
+  CO_TRY(call.admit());
+  if (request.linearizable) {
+    CO_TRY(co_await call.read_barrier());
+    CO_TRY(call.check_rule());
   }
-  const auto view = context_.node.cluster();
-  const cluster::Member* const member = view->find(request->id);
-  if (member != nullptr && member->is_learner &&
+  co_return Reply::with(members_now(call));
+}
+
+// A member's id contains the time, so that the same URLs may come back as another member.
+rpc::Task<Reply> member_add(MembershipChanges& changes, Call& call) {
+  CO_TRY(admit_change(call));
+  CO_TRY_ASSIGN(const auto request, call.decode<client::MemberAddRequest>());
+  CO_TRY_ASSIGN(const auto urls, checked_urls(request.peerURLs));
+  const cluster::Member member{
+      .id = cluster::member_id(urls, "", call.context.clock.wall_ns() / kNsPerSecond),
+      .peer_urls = urls,
+      .is_learner = request.isLearner};
+  CO_TRY(co_await recorded_change(call, changes.add(member, call.info().deadline_ns)));
+  auto [header, members] = members_now(call);
+  co_return Reply::with(client::MemberAddResponse{header, to_message(member), std::move(members)});
+}
+
+rpc::Task<Reply> member_remove(MembershipChanges& changes, Call& call) {
+  CO_TRY_ASSIGN(const auto request, call.decode<client::MemberRemoveRequest>());
+  CO_TRY(admit_change(call));
+  const MemberId id(request.ID);
+  CO_TRY(co_await recorded_change(call, changes.remove(id, call.info().deadline_ns)));
+  co_return Reply::with(members_now(call));
+}
+
+// etcd takes any text for a URL here, so an unknown member is reported first.
+rpc::Task<Reply> member_update(MembershipChanges& changes, Call& call) {
+  CO_TRY(admit_change(call));
+  CO_TRY_ASSIGN(const auto request, call.decode<client::MemberUpdateRequest>());
+  const auto view = call.context.node.cluster();
+  const cluster::Member* const old = view->find(MemberId(request.ID));
+  const auto urls = checked_urls(request.peerURLs);
+  if (!urls) co_return fail(old != nullptr ? urls.error() : Error{Errc::kMemberNotFound});
+  if (old != nullptr && old->is_learner &&
       cluster::runs_below(cluster::parse_version(view->cluster_version), 7)) {
-    return replies_.refuse(
-        std::move(call), Error{Errc::kUnsupported,
-                               "older members would list an updated learner as a voter; remove it, "
-                               "and add it again"});
+    co_return fail(Errc::kUnsupported,
+                   "older members would list an updated learner as a voter; remove it, and add it "
+                   "again");
   }
-  const std::int64_t deadline_ns = call.info().deadline_ns;
-  changes_.update({.id = request->id, .peer_urls = *urls}, deadline_ns, answer_with_members(std::move(call)));
+  const cluster::Member member{.id = MemberId(request.ID), .peer_urls = *urls};
+  CO_TRY(co_await recorded_change(call, changes.update(member, call.info().deadline_ns)));
+  co_return Reply::with(members_now(call));
 }
 
-void ClusterService::member_promote(rpc::UnaryCall call) {
-  const auto request = decode_member_change(call.request().view());
-  if (!request) return replies_.refuse(std::move(call), malformed_request(request.error()));
-  if (!admit_change(call)) return;
-  const auto promotion = std::make_shared<Promotion>();
-  promotion->id = request->id;
-  promotion->token = token_of(call.info().metadata).value_or("");
-  promotion->deadline_ns = std::min(call.info().deadline_ns, context_.clock.monotonic_ns() + context_.options.request_timeout_ns);
-  call.on_cancel([weak = std::weak_ptr(promotion)] {
-    if (const auto left = weak.lock()) left->is_awaited = false;
-  });
-  promotion->done = answer_with_members(std::move(call));
-  promote(promotion);
+// Asks until a leader has decided.
+rpc::Task<Result<std::vector<cluster::Member>>> promote_at_any_leader(MembershipChanges& changes,
+                                                                      Call& call, MemberId id) {
+  base::Clock& clock = call.context.clock;
+  const std::string token(token_of(call.info().metadata).value_or(""));
+  const std::int64_t deadline_ns = std::min(
+      call.info().deadline_ns, clock.monotonic_ns() + call.context.options.request_timeout_ns);
+  for (;;) {
+    auto members = co_await changes.promote(id, token, deadline_ns);
+    if (members || members.error().code != Errc::kNotLeader) co_return members;
+    if (call.is_cancelled() || clock.monotonic_ns() >= deadline_ns)
+      co_return fail(call.lane.status().leader == MemberId(0) ? Errc::kNoLeader : Errc::kTimeout);
+    co_await call.lane.sleep_for(kPromoteRetryPause);
+  }
 }
 
-void ClusterService::promote(const std::shared_ptr<Promotion>& promotion) {
-  changes_.promote(promotion->id, promotion->token, promotion->deadline_ns, [this, promotion](Result<std::vector<cluster::Member>> members) {
-    if (members || members.error().code != Errc::kNotLeader) return promotion->done(std::move(members));
-    if (!promotion->is_awaited || context_.clock.monotonic_ns() >= promotion->deadline_ns) {
-      return promotion->done(fail(context_.node.status().leader == MemberId(0) ? Errc::kNoLeader : Errc::kTimeout));
-    }
-    rpc::Loop& loop = context_.lanes.first().loop();
-    loop.post([this, &loop, promotion] {
-      undecided_.push_back(promotion);
-      if (!again_.started()) loop.timers().start(again_, loop.now_ns() + kPromoteAgainNs);
-    });
-  });
+rpc::Task<Reply> member_promote(MembershipChanges& changes, Call& call) {
+  CO_TRY_ASSIGN(const auto request, call.decode<client::MemberPromoteRequest>());
+  CO_TRY(admit_change(call));
+  const MemberId id(request.ID);
+  CO_TRY_ASSIGN(const auto members,
+                co_await recorded_change(call, promote_at_any_leader(changes, call, id)));
+  co_return Reply::with(client::MemberPromoteResponse{members_now(call).header, to_message(members)});
 }
 
-void ClusterService::promote_undecided() {
-  for (const auto& promotion : std::exchange(undecided_, {})) promote(promotion);
+}  // namespace
+
+void register_cluster_service(Methods& methods, MembershipChanges& changes) {
+  const auto add_change = [&](const char* name, auto handler) {
+    methods.add(kService, name, Rule::kAdmin, std::bind_front(handler, std::ref(changes)));
+  };
+  methods.add(kService, "MemberList", Rule::kKnown, member_list);
+  add_change("MemberAdd", member_add);
+  add_change("MemberRemove", member_remove);
+  add_change("MemberUpdate", member_update);
+  add_change("MemberPromote", member_promote);
 }
 
 }  // namespace etcd::api

@@ -8,11 +8,9 @@
 // The alarm stops the whole cluster. So if a majority outvotes members that can repair themselves,
 // the leader raises none, and asks each of them to compare the hashes and judge itself.
 //
-// Owner: Api, on one loop; the timers start with the loop.
+// Owner: Api. Its tasks run on the first loop.
 #pragma once
 
-#include <functional>
-#include <memory>
 #include <vector>
 
 #include "api/context.h"
@@ -32,34 +30,23 @@ class CorruptionChecks {
 
  private:
   using Hash = node::HashKvResult;
-  struct Periodic {
-    Hash before;
-    std::vector<MemberHash> others;
-  };
+  using Check = rpc::Task<> (CorruptionChecks::*)();
 
-  bool leads() const;
-  void compare_all();
-  void compare_now(std::shared_ptr<Periodic> check);
-  void compare_compactions();
-  void compare_next_compaction(std::shared_ptr<std::vector<Hash>> unchecked, std::size_t place);
-  // Each of the following calls back on the loop.
-  void hash_here(Revision revision, base::UniqueFunction<void(Result<Hash>)> done);
-  void ask_others(Revision revision, base::UniqueFunction<void(std::vector<MemberHash>)> done);
-  void wait_periodic();
-  void end_compaction_check(std::size_t checked);
-  void wait_compaction();
-  void handle_mismatch(const std::vector<MemberId>& suspects, const Hash& own,
-                       const std::vector<MemberHash>& others);
-  void ask_to_judge(const cluster::Member& member, Revision revision);
-  void judge_self(Revision revision);
-  void raise_alarm(MemberId corrupt);
+  rpc::Task<> repeat(Check check, std::chrono::nanoseconds interval);
+  rpc::Task<> compare_all();
+  rpc::Task<> compare_compactions();
+  rpc::Wait<Hash> hash_here(Revision revision);
+  rpc::Task<std::vector<MemberHash>> ask_others(Revision revision);
+  rpc::Task<> handle_mismatch(std::vector<MemberId> suspects, const Hash& own,
+                              const std::vector<MemberHash>& others);
+  rpc::Task<> judge_self(Revision revision);
+  node::PeerRequest request_for(const std::vector<std::string>& urls, Revision revision) const;
+  void log_failure(const Error& error) const;
 
   Context& context_;
-  rpc::Loop& loop_;
+  Lane& lane_;
   Revision checked_;  // compactions up to here are equal on all members
   bool is_judging_ = false;
-  rpc::Timer periodic_timer_;
-  rpc::Timer compaction_timer_;
 };
 
 }  // namespace etcd::api

@@ -1,21 +1,33 @@
 // Gate: what every call has to pass before its service sees it, in etcd's order: this member is no
 // learner, the client names its version in proper text, a client that insists on a leader finds
-// one, and the caller may call this method at all (api/auth/methods.h). A fenced member refuses
+// one, and the caller may call this method at all. A fenced member refuses
 // most calls (api/fence.h), and a member that cannot serve a call sends it away (api/redirect/).
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string_view>
+#include <vector>
 
-#include "api/auth/methods.h"
+#include "api/auth/callers.h"
 #include "api/context.h"
 #include "api/redirect/needs.h"
 #include "api/redirect/redirector.h"
 #include "api/stream_guard.h"
 #include "base/result.h"
 #include "rpc/call.h"
+#include "rpc/service.h"
 
 namespace etcd::api {
+
+// Who may call a method. The Gate checks kKnown and kAdmin.
+enum class Rule : std::uint8_t {
+  kAnybody,  // No name is needed, as for a login.
+  kKnown,    // Any caller that names itself.
+  kAdmin,    // Users with the role root.
+  kByKeys,   // The service asks Callers about each key.
+  kByLog,    // The service proposes on the caller's behalf, and the state machine decides.
+};
 
 // A learner without --replica answers only a serializable Range, a login, and the calls about its
 // own db: Status, Snapshot, Defragment, Hash and HashKV.
@@ -29,8 +41,11 @@ class Gate {
   Gate(const Gate&) = delete;
   Gate& operator=(const Gate&) = delete;
 
-  // Where registration leaves the rules of the methods.
-  Methods::Rules& rules() { return rules_; }
+  // Before the loops run.
+  void set_rule(const rpc::Method& method, Rule rule) {
+    rules_.resize(std::max(rules_.size(), method.index + 1), Rule::kAdmin);
+    rules_[method.index] = rule;
+  }
   // On the call's loop.
   bool lacks_required_leader(const rpc::CallInfo& call) const {
     return streams_.lacks_required_leader(call);
@@ -60,7 +75,7 @@ class Gate {
   Context& context_;
   Callers& callers_;
   Redirector& redirector_;
-  Methods::Rules rules_;
+  std::vector<Rule> rules_;  // By rpc::Method::index.
   StreamGuard streams_;
 };
 

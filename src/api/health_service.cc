@@ -13,19 +13,25 @@ constexpr const char* kHealthService = "grpc.health.v1.Health";
 
 }  // namespace
 
-HealthService::HealthService(Context& context, Gate& gate, const Replies& replies) : context_(context), gate_(gate), replies_(replies) {
+struct HealthRequest {
+  std::string_view service;
+};
+struct HealthResponse {
+  Health status;
+};
+
+void each_field(base::Is<HealthRequest> auto& m, auto&& visit) { visit(1, "service", m.service); }
+void each_field(base::Is<HealthResponse> auto& m, auto&& visit) { visit(1, "status", m.status); }
+
+HealthService::HealthService(Context& context, Gate& gate) : context_(context), gate_(gate) {
   context_.logger.info("grpc service status changed", {{"service", ""}, {"status", "SERVING"}});
 }
 
 void HealthService::register_methods(Methods& methods) {
-  methods.add(kHealthService, "Check", Rule::kAnybody,
-              [this](rpc::UnaryCall call) { check(std::move(call)); });
-  methods.add(kHealthService, "List", Rule::kAnybody,
-              [this](rpc::UnaryCall call) { list(std::move(call)); });
-  methods.add(kHealthService, "Watch", Rule::kAnybody,
-              [this](rpc::StreamCall call, base::SharedBytes request) {
-                watch(std::move(call), std::move(request));
-              });
+  methods.add(kHealthService, "Check", Rule::kAnybody, std::bind_front(&HealthService::check, this));
+  methods.add(kHealthService, "List", Rule::kAnybody, std::bind_front(&HealthService::list, this));
+  methods.add_stream(kHealthService, "Watch", Rule::kAnybody,
+                     std::bind_front(&HealthService::watch, this));
 }
 
 void HealthService::set_serving() {
@@ -63,39 +69,37 @@ void HealthService::stop() {
   vain_watches_.stop();
 }
 
-void HealthService::check(rpc::UnaryCall call) {
-  const auto service = decode_health_check(call.request().view());
-  if (!service) return replies_.refuse(std::move(call), malformed_request(service.error()));
-  if (const Status admitted = gate_.admit_unary(call.info(), ForLearner::kRefused); !admitted) {
-    return replies_.refuse(std::move(call), admitted.error());
-  }
-  if (!service->empty()) return replies_.refuse(std::move(call), {rpc::GrpcCode::kNotFound, "unknown service"});
-  std::unique_lock lock(mutex_);
-  const Health health = health_;
-  lock.unlock();
-  replies_.answer(std::move(call), RequestType::kOther, encode_health(health));
+rpc::Task<Reply> HealthService::check(Call& call) {
+  CO_TRY_ASSIGN(const auto request, call.decode<HealthRequest>());
+  CO_TRY(call.admit());
+  if (!request.service.empty()) co_return rpc::GrpcStatus{rpc::GrpcCode::kNotFound, "unknown service"};
+  const std::lock_guard lock(mutex_);
+  co_return Reply::with(HealthResponse{health_});
 }
 
-void HealthService::list(rpc::UnaryCall call) {
-  if (const Status admitted = gate_.admit_unary(call.info(), ForLearner::kRefused); !admitted) {
-    return replies_.refuse(std::move(call), admitted.error());
-  }
-  std::unique_lock lock(mutex_);
-  const Health health = health_;
-  lock.unlock();
-  replies_.answer(std::move(call), RequestType::kOther, encode_health_list(health));
+// The response is a map, whose only entry has the empty key.
+rpc::Task<Reply> HealthService::list(Call& call) {
+  CO_TRY(call.admit());
+  const std::lock_guard lock(mutex_);
+  std::string entry;
+  base::WireWriter(entry).bytes(2, base::to_proto(HealthResponse{health_}));
+  std::string response;
+  base::WireWriter(response).bytes(1, entry);
+  co_return base::Rope(std::move(response));
 }
 
-void HealthService::watch(rpc::StreamCall call, base::SharedBytes request) {
+void HealthService::watch(rpc::StreamCall call, const base::SharedBytes& request) {
   auto admitted = gate_.admit_stream(call, ForLearner::kRefused);
   if (!admitted) return;
-  const auto service = decode_health_check(request.view());
-  if (!service) return call.finish(malformed_request(service.error()));
+  const auto decoded = base::from_proto<HealthRequest>(request.view());
+  if (!decoded) return call.finish(malformed_request(decoded.error()));
+  const bool is_known = decoded->service.empty();
   const std::lock_guard lock(mutex_);
-  auto place = (service->empty() ? watches_ : vain_watches_).add(call, std::move(*admitted));
+  auto place = (is_known ? watches_ : vain_watches_).add(call, std::move(*admitted));
   if (!place) return;
   call.set_events({.on_cancel = [place = std::move(*place)] {}});
-  (void)call.send(encode_health(service->empty() ? health_ : Health::kServiceUnknown));
+  const HealthResponse response{is_known ? health_ : Health::kServiceUnknown};
+  (void)call.send(base::Rope(base::to_proto(response)));
 }
 
 // The caller holds the mutex.
@@ -107,7 +111,7 @@ void HealthService::change(Health health, std::string_view reason) {
                          {{"service", ""}, {"status", "NOT_SERVING"}, {"reason", reason}});
   }
   if (stopped_ || std::exchange(health_, health) == health) return;
-  watches_.send(encode_health(health).flatten());
+  watches_.send(base::to_proto(HealthResponse{health}));
 }
 
 }  // namespace etcd::api

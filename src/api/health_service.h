@@ -7,18 +7,17 @@
 #include <string>
 
 #include "api/context.h"
-#include "api/gate.h"
-#include "api/messages.h"
+#include "api/methods.h"
 #include "api/open_streams.h"
-#include "api/replies.h"
-#include "rpc/service.h"
 
 namespace etcd::api {
+
+enum class Health : std::uint8_t { kServing = 1, kNotServing = 2, kServiceUnknown = 3 };
 
 class HealthService {
  public:
   // All must outlive it. Serving from the start: whoever can ask is served.
-  HealthService(Context& context, Gate& gate, const Replies& replies);
+  HealthService(Context& context, Gate& gate);
 
   void register_methods(Methods& methods);
 
@@ -31,14 +30,13 @@ class HealthService {
   void stop();
 
  private:
-  void check(rpc::UnaryCall call);
-  void list(rpc::UnaryCall call);
-  void watch(rpc::StreamCall call, base::SharedBytes request);
+  rpc::Task<Reply> check(Call& call);
+  rpc::Task<Reply> list(Call& call);
+  void watch(rpc::StreamCall call, const base::SharedBytes& request);
   void change(Health health, std::string_view reason);
 
   Context& context_;
   Gate& gate_;
-  const Replies& replies_;
   OpenStreams watches_;
   OpenStreams vain_watches_;  // of services that are unknown here: they are told so once, and wait for ever
 

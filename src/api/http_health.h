@@ -1,8 +1,6 @@
 // HttpHealth: /health, /livez and /readyz with their checks, for load balancers and the kubelet. Bodies and codes are etcd's.
 #pragma once
 
-#include <functional>
-#include <memory>
 #include <set>
 #include <string>
 #include <vector>
@@ -24,9 +22,7 @@ class HttpHealth {
   bool serve(const rpc::HttpRequest& request, HttpAnswer& answer);
 
  private:
-  // Calls back on the loop with "" or with what is wrong.
-  using Verdict = base::UniqueFunction<void(std::string fault)>;
-  using Check = void (HttpHealth::*)(Verdict verdict);
+  enum class Check : std::uint8_t { kCorruption, kSerializableRead, kLinearizableRead, kNonLearner };
   struct NamedCheck {
     std::string name;
     Check check;
@@ -37,20 +33,18 @@ class HttpHealth {
     std::vector<NamedCheck> checks;
     bool may_exclude;
   };
-  struct Run;
+  struct Query {
+    std::set<std::string> excluded;
+    bool is_serializable;
+    bool is_verbose;
+  };
 
-  void health(const rpc::HttpRequest& request, HttpAnswer answer);
-  void finish_health(const std::string& reason, HttpAnswer answer);
+  rpc::Task<> health(Query query, HttpAnswer answer);
+  rpc::Task<> run_checks(const Page& page, Query query, HttpAnswer answer);
+  // These return what is wrong, or an empty string.
+  rpc::Task<std::string> health_reason(const Query& query);
   std::string alarm_reason(const std::set<std::string>& excluded) const;
-
-  void run(const Page& page, const rpc::HttpRequest& request, HttpAnswer answer);
-  void run_next(std::shared_ptr<Run> run);
-  void finish(Run& run);
-
-  void check_corruption(Verdict verdict);
-  void check_serializable_read(Verdict verdict);
-  void check_linearizable_read(Verdict verdict);
-  void check_non_learner(Verdict verdict);
+  rpc::Task<std::string> fault_of(Check check);
 
   Context& context_;
   std::vector<Page> pages_;

@@ -3,8 +3,9 @@
 #include <utility>
 
 #include "api/errors.h"
-#include "api/lease_messages.h"
+#include "api/messages.h"
 #include "api/requests/call_spans.h"
+#include "base/proto_fields.h"
 
 namespace etcd::api {
 
@@ -21,17 +22,18 @@ void KeepAliveStream::start(OpenStreams::Place place) {
 }
 
 void KeepAliveStream::on_message(const base::SharedBytes& message) {
-  const auto id = decode_lease_keep_alive(message.view());
-  if (!id) return finish(malformed_request(id.error()));
+  const auto request = base::from_proto<client::LeaseKeepAliveRequest>(message.view());
+  if (!request) return finish(malformed_request(request.error()));
+  const LeaseId id(request->ID);
   Lane& lane = context_.lanes.here();
   lane.note_active(call_.info());
   ++under_way_;
   const mvcc::ReadViewRef view = context_.node.view();
-  auto judged = [self = shared_from_this(), id = *id, revision = view->revision(),
+  auto judged = [self = shared_from_this(), id, revision = view->revision(),
                  term = view->term()](const Status& may) {
     may ? self->renew(id, revision, term) : self->on_renewed(id, revision, term, fail(may.error()));
   };
-  callers_.check_lease(call_.info(), *id, auth::Access::Kind::kWrite, std::move(judged));
+  callers_.check_lease(call_.info(), id, auth::Access::Kind::kWrite, std::move(judged));
 }
 
 void KeepAliveStream::renew(LeaseId id, Revision revision, Term term) {
@@ -46,7 +48,8 @@ void KeepAliveStream::on_renewed(LeaseId id, Revision revision, Term term, Resul
   --under_way_;
   if (!ttl_s && ttl_s.error().code != Errc::kLeaseNotFound) return finish(to_status(ttl_s.error()));
   const apply::ResponseHeader header = context_.lanes.here().header(revision, term);
-  if (call_.send(encode_lease_keep_alive(header, id, ttl_s.value_or(0)))) {
+  const client::LeaseKeepAliveResponse response{to_message(header), id.value, ttl_s.value_or(0)};
+  if (call_.send(base::Rope(base::to_proto(response)))) {
     call_.read(1);
   } else {
     ++unread_;

@@ -7,13 +7,26 @@
 
 namespace etcd::api {
 
+namespace {
+
+// The seam to the other members copies its callbacks.
+template <typename T>
+auto copyable(rpc::Resume<T> resume) {
+  return [shared = std::make_shared<rpc::Resume<T>>(std::move(resume))](Result<T> result) {
+    (*shared)(std::move(result));
+  };
+}
+
+}  // namespace
+
 Lane::Lane(rpc::Loop& loop, node::Node& node, const Options& options, const WatchMetrics& metrics,
            WriteWindows& windows, std::atomic<std::size_t>& lease_questions, std::size_t number)
-    : long_reads(options.read_threads - 1),
-      answer_memory(loop, rpc::MemoryKind::kAnswers),
+    : answer_memory(loop, rpc::MemoryKind::kAnswers),
       cold_reads(loop, node, options.page_in_elsewhere),
+      tasks(loop),
       loop_(loop),
       node_(node),
+      ask_peer_(options.peers.ask),
       hub_(loop, node, cold_reads, metrics),
       proposer_(node.make_proposer()),
       writes_({.windows = windows,
@@ -36,6 +49,32 @@ void Lane::write(const rpc::CallInfo& call, std::int64_t cost, node::Proposal pr
   if (proposal.requester == node::Requester::kMember) proposal.requester = requester_of(call);
   proposal.is_canceled = call.origin.is_canceled;
   writes_.write(call.origin, cost, std::move(proposal), now(), purpose);
+}
+
+rpc::Wait<> Lane::read_barrier(node::Requester requester) {
+  return wait_for([&](auto resume) { after_read_barrier(requester, std::move(resume)); });
+}
+
+rpc::Wait<base::Rope> Lane::propose(node::RequestKind kind, std::string request,
+                                    std::int64_t deadline_ns) {
+  return wait_for<base::Rope>([&](auto resume) {
+    propose({kind, base::SharedBytes(std::move(request)), deadline_ns, std::move(resume)});
+  });
+}
+
+rpc::Wait<node::PeerResponse> Lane::ask_peer(node::PeerRequest request) {
+  return wait_for<node::PeerResponse>([&](auto resume) {
+    if (!ask_peer_) return resume(fail(Errc::kTimeout));
+    ask_peer_(std::move(request), copyable(std::move(resume)));
+  });
+}
+
+rpc::Wait<std::vector<node::MemberReport>> Lane::survey(const std::vector<cluster::Member>& members,
+                                                        const node::PeerRequest& request) {
+  return wait_for<std::vector<node::MemberReport>>([&](auto resume) {
+    if (!ask_peer_) return resume();
+    node::survey(ask_peer_, status().cluster_id, members, copyable(std::move(resume)), request);
+  });
 }
 
 void Lane::end_pass() {

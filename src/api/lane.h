@@ -19,6 +19,7 @@
 #include "api/client_slots.h"
 #include "api/cold_reads.h"
 #include "api/leader_leases.h"
+#include "api/long_wait.h"
 #include "api/loop_hub.h"
 #include "api/read_turns.h"
 #include "api/write_queues.h"
@@ -26,8 +27,10 @@
 #include "auth/view_cell.h"
 #include "base/metrics.h"
 #include "node/node.h"
+#include "node/peers/survey.h"
 #include "rpc/client_memory.h"
 #include "rpc/loop.h"
+#include "rpc/wait.h"
 
 namespace etcd::api {
 
@@ -49,11 +52,6 @@ class Lane {
   // The proposal's callback holds the call.
   void write(const rpc::CallInfo& call, std::int64_t cost, node::Proposal proposal,
              WritePurpose purpose = WritePurpose::kData);
-  // The same for a compaction, an alarm or a login, which the client's other writes do not hold up.
-  void write_maintenance(const rpc::CallInfo& call, node::Proposal proposal) {
-    const auto cost = static_cast<std::int64_t>(proposal.request.size());
-    write(call, cost, std::move(proposal), WritePurpose::kMaintenance);
-  }
   // The same for one of the several writes of a call. The proposal names its requester.
   void write_step(const rpc::Origin& origin, std::int64_t cost, node::Proposal proposal) {
     writes_.write(origin, cost, std::move(proposal), now());
@@ -68,15 +66,26 @@ class Lane {
   void propose(node::Proposal proposal) { proposer_->propose(std::move(proposal)); }
   // Likewise.
   LeaderLeases& leases() { return leases_; }
-  // Calls back on this loop, not at once, when the node's newest view is linearizable as of now, or with the error of node.read_barrier(). All who ask in
-  // one pass are one reader to the node.
-  void read_barrier(node::Requester requester, AfterBarrier done) {
+  // Calls back on this loop, in a later pass, when the node's newest view is linearizable as of
+  // now, or with the error of Node::read_barrier(). The callers of one pass share one barrier.
+  void after_read_barrier(node::Requester requester, AfterBarrier done) {
     readers_[static_cast<std::size_t>(requester)].push_back(std::move(done));
   }
-  // The same for a unary call that has had no effect so far.
-  void read_barrier(const rpc::CallInfo& call, AfterBarrier done) {
-    read_barrier(requester_of(call), std::move(done));
+
+  // These are for the lane's tasks. wait_for() calls begin(callback): see rpc::Wait.
+  template <typename T = void>
+  rpc::Wait<T> wait_for(auto&& begin) {
+    return rpc::Wait<T>(loop_, begin);
   }
+  rpc::Wait<> read_barrier(node::Requester requester);
+  // Proposes a request of the member itself.
+  rpc::Wait<base::Rope> propose(node::RequestKind kind, std::string request,
+                                std::int64_t deadline_ns);
+  rpc::Wait<node::PeerResponse> ask_peer(node::PeerRequest request);
+  // See node::survey().
+  rpc::Wait<std::vector<node::MemberReport>> survey(const std::vector<cluster::Member>& members,
+                                                    const node::PeerRequest& request);
+  rpc::Task<> sleep_for(std::chrono::nanoseconds time) { return rpc::sleep_for(loop_, time); }
 
   // As of this pass.
   const node::NodeStatus& status();
@@ -105,14 +114,13 @@ class Lane {
   // The apply thread copies these lists, so a flood of them would delay all writes and renewals.
   ClientSlots lease_lists{1};
   ClientSlots lease_key_lists{8};
-  // LongReads uses these two.
-  ClientSlots long_reads;
-  ClientSlots postponed_reads{1};
   // Reads and writes with large answers wait here.
   rpc::MemoryQueue answer_memory;
   ColdReads cold_reads;
   // PrefixQuotas keeps its newest table here, so that a write takes no lock for it.
   std::shared_ptr<const QuotaTable> quotas;
+  LongWaits long_waits;
+  rpc::Tasks tasks;  // Api clears them before it destroys the services.
 
  private:
   std::chrono::nanoseconds now() const { return std::chrono::nanoseconds(loop_.now_ns()); }
@@ -121,6 +129,7 @@ class Lane {
 
   rpc::Loop& loop_;
   node::Node& node_;
+  const node::AskPeer& ask_peer_;
   LoopHub hub_;
   std::unique_ptr<node::Proposer> proposer_;
   WriteQueues writes_;

@@ -13,6 +13,12 @@ constexpr std::int64_t kAgainNs = 50'000'000;
 
 node::LeaseDescription renewed_for(std::int64_t ttl_s) { return {.left_s = ttl_s, .granted_s = ttl_s, .keys = {}}; }
 
+std::string request_of(LeaseId id, std::optional<LeaderLeases::Keys> keys) {
+  if (!keys) return base::to_proto(client::LeaseKeepAliveRequest{id.value});
+  const client::LeaseTimeToLiveRequest request{id.value, keys == LeaderLeases::Keys::kInclude};
+  return wrap_lease_message(base::to_proto(request));
+}
+
 }  // namespace
 
 LeaderLeases::LeaderLeases(std::unique_ptr<node::LeaseQuestions> here, node::Node& node,
@@ -91,10 +97,7 @@ void LeaderLeases::send(const SharedQuestion& question, const cluster::Member& l
                       .method = "POST",
                       .target = question->keys ? kLeaseInternalPath : kLeasesPath,
                       .fields = {{"Content-Type", "application/protobuf"}},
-                      .body = question->keys
-                                  ? encode_lease_internal(
-                                        {question->id, *question->keys == Keys::kInclude})
-                                  : encode_lease_keep_alive_request(question->id),
+                      .body = request_of(question->id, question->keys),
                       .timeout = std::chrono::nanoseconds(question->deadline_ns - loop_.now_ns())},
                      [this, number](Result<node::PeerResponse> answer) {
                        loop_.post([this, number, answer = std::move(answer)] { on_leaders_answer(number, answer); });
@@ -144,11 +147,12 @@ void LeaderLeases::look_again() {
 // An answer that can't be read, or is about another lease, says nothing.
 Result<node::LeaseDescription> LeaderLeases::read(const Question& question, std::string_view response) {
   if (question.keys) {
-    auto described = decode_lease_internal_response(response);
-    if (described && described->id == question.id) return std::move(described->lease);
+    auto lease = unwrap_lease_message<client::LeaseTimeToLiveResponse>(response);
+    if (lease && lease->ID == question.id.value)
+      return node::LeaseDescription{lease->TTL, lease->grantedTTL, std::move(lease->keys)};
   } else {
-    const auto renewed = decode_lease_keep_alive_response(response);
-    if (renewed && renewed->id == question.id) return renewed_for(renewed->ttl_s);
+    const auto renewed = base::from_proto<client::LeaseKeepAliveResponse>(response);
+    if (renewed && renewed->ID == question.id.value) return renewed_for(renewed->TTL);
   }
   return fail(Errc::kUnknownOutcome);
 }

@@ -52,7 +52,7 @@ struct LeaderLeasesTest : ::testing::Test, testing::AskedMembers {
     return all;
   }
   static node::PeerResponse renewed(std::int64_t id, std::int64_t ttl_s) {
-    return {200, encode_lease_keep_alive({}, LeaseId(id), ttl_s).flatten()};
+    return {200, with_empty_header(client::LeaseKeepAliveResponse{{}, id, ttl_s})};
   }
 
   ApiRig rig{options()};
@@ -86,9 +86,8 @@ TEST_F(LeaderLeasesTest, ADescriptionIsPassedOnWithItsKeys) {
   ASSERT_EQ(asked.size(), 1u);
   EXPECT_EQ(asked[0].question.target, "/leases/internal");
   EXPECT_EQ(asked[0].question.body, std::string("\x0a\x04\x08\x05\x10\x01"));
-  answer(
-      node::PeerResponse{200, encode_lease_internal_response(
-                                  LeaseId(5), {.left_s = 9, .granted_s = 10, .keys = {"a", "b"}})});
+  const client::LeaseTimeToLiveResponse described{{}, 5, 9, 10, {"a", "b"}};
+  answer(node::PeerResponse{200, wrap_lease_message(with_empty_header(described))});
   pb::LeaseTimeToLiveResponse response;
   ASSERT_TRUE(response.ParseFromString(rig.outcome_of(stream).response));
   EXPECT_EQ(response.ttl(), 9);
@@ -128,9 +127,9 @@ TEST_F(LeaderLeasesTest, WhatALeaderHasNotAnsweredIsAskedOfTheNextAndItsOwnAnswe
   for (std::int64_t id = 1; id <= 16; ++id) answer(renewed(id, 99));
   EXPECT_TRUE(responses(stream).empty());
   while (!asked.empty()) {
-    const auto id = decode_lease_keep_alive(asked.front().question.body);
+    const auto id = base::from_proto<client::LeaseKeepAliveRequest>(asked.front().question.body);
     ASSERT_TRUE(id);
-    answer(renewed(id->value, 7));
+    answer(renewed(id->ID, 7));
   }
   ASSERT_EQ(responses(stream).size(), 20u);
   for (const pb::LeaseKeepAliveResponse& response : responses(stream)) EXPECT_EQ(response.ttl(), 7);

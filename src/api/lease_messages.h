@@ -1,50 +1,49 @@
-// The messages of the Lease service that are no requests of the log, read and written by hand as those of messages.h.
+// The messages about leases that members send to their leader's peer port.
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <string_view>
-#include <vector>
 
-#include "apply/response.h"
-#include "base/bytes.h"
-#include "base/result.h"
+#include "base/proto_fields.h"
+#include "client/fields.h"
 #include "node/node.h"
 
 namespace etcd::api {
 
-// Where the leader's peer port takes requests about leases.
-inline constexpr const char* kLeasesPath = "/leases";                    // a LeaseKeepAliveRequest
-inline constexpr const char* kLeaseInternalPath = "/leases/internal";  // a LeaseInternalRequest: a LeaseTimeToLiveRequest in its field 1
+// It takes a LeaseKeepAliveRequest.
+inline constexpr const char* kLeasesPath = "/leases";
+// It takes a LeaseTimeToLiveRequest in a LeaseInternal.
+inline constexpr const char* kLeaseInternalPath = "/leases/internal";
 
-// Requests. kInvalid for what is not protobuf.
-Result<LeaseId> decode_lease_keep_alive(std::string_view bytes);
-struct LeaseTimeToLiveRequest {
-  LeaseId id;
-  bool keys = false;
+// etcd's LeaseInternalRequest and LeaseInternalResponse.
+struct LeaseInternal {
+  std::string_view message;
 };
-Result<LeaseTimeToLiveRequest> decode_lease_time_to_live(std::string_view bytes);
-Result<LeaseTimeToLiveRequest> decode_lease_internal(std::string_view bytes);
 
-// Responses. A TTL of 0: there is no such lease.
-base::Rope encode_lease_keep_alive(const apply::ResponseHeader& header, LeaseId id, std::int64_t ttl_s);
-base::Rope encode_lease_time_to_live(const apply::ResponseHeader& header, LeaseId id, const node::LeaseDescription& lease);
-base::Rope encode_lease_leases(const apply::ResponseHeader& header, const std::vector<LeaseId>& leases);
-// Without a header, as the leader answers other members.
-std::string encode_lease_internal_response(LeaseId id, const node::LeaseDescription& lease);
+void each_field(base::Is<LeaseInternal> auto& m, auto&& visit) {
+  visit.bytes(1, "message", m.message);
+}
 
-// What other members ask the leader, and read in its answer.
-std::string encode_lease_keep_alive_request(LeaseId id);
-std::string encode_lease_internal(const LeaseTimeToLiveRequest& request);
-struct RenewedLease {
-  LeaseId id;
-  std::int64_t ttl_s = 0;
-};
-Result<RenewedLease> decode_lease_keep_alive_response(std::string_view bytes);
-struct DescribedLease {
-  LeaseId id;
-  node::LeaseDescription lease;
-};
-Result<DescribedLease> decode_lease_internal_response(std::string_view bytes);
+// The request is present even if it is empty.
+inline std::string wrap_lease_message(std::string_view message) {
+  std::string wrapped;
+  base::WireWriter(wrapped).bytes(1, message);
+  return wrapped;
+}
+
+template <typename Message>
+Result<Message> unwrap_lease_message(std::string_view bytes) {
+  TRY_ASSIGN(const LeaseInternal wrapped, base::from_proto<LeaseInternal>(bytes));
+  return base::from_proto<Message>(wrapped.message);
+}
+
+// Go's members need a header in the leader's response, and fill it in themselves.
+std::string with_empty_header(const auto& response) {
+  return wrap_lease_message({}) + base::to_proto(response);
+}
+
+inline client::LeaseTimeToLiveResponse to_message(LeaseId id, node::LeaseDescription lease) {
+  return {{}, id.value, lease.left_s, lease.granted_s, std::move(lease.keys)};
+}
 
 }  // namespace etcd::api

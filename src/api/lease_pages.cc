@@ -42,23 +42,29 @@ void LeasePages::serve(const rpc::HttpRequest& request, rpc::HttpResponder respo
 }
 
 void LeasePages::renew(const rpc::HttpRequest& request, rpc::HttpResponder responder) {
-  const auto id = decode_lease_keep_alive(request.body.view());
-  if (!id) return std::move(responder).respond(unreadable());
+  const auto asked = base::from_proto<client::LeaseKeepAliveRequest>(request.body.view());
+  if (!asked) return std::move(responder).respond(unreadable());
   FAILPOINT(beforeServeHTTPLeaseRenew);
-  questions_->renew(*id, [id = *id, responder = std::move(responder)](const Result<std::int64_t>& ttl_s) mutable {
-    std::move(responder).respond(ttl_s ? protobuf(encode_lease_keep_alive({}, id, *ttl_s).flatten()) : refusal_for(ttl_s.error()));
-  });
+  auto done = [id = asked->ID, responder = std::move(responder)](const auto& ttl_s) mutable {
+    if (!ttl_s) return std::move(responder).respond(refusal_for(ttl_s.error()));
+    const client::LeaseKeepAliveResponse response{{}, id, *ttl_s};
+    std::move(responder).respond(protobuf(with_empty_header(response)));
+  };
+  questions_->renew(LeaseId(asked->ID), std::move(done));
 }
 
 void LeasePages::describe(const rpc::HttpRequest& request, rpc::HttpResponder responder) {
-  const auto asked = decode_lease_internal(request.body.view());
+  const auto asked = unwrap_lease_message<client::LeaseTimeToLiveRequest>(request.body.view());
   if (!asked) return std::move(responder).respond(unreadable());
   FAILPOINT(beforeLookupWhenForwardLeaseTimeToLive);
   using Keys = node::LeaseQuestions::Keys;
-  auto done = [id = asked->id, responder = std::move(responder)](const Result<node::LeaseDescription>& lease) mutable {
-    std::move(responder).respond(lease ? protobuf(encode_lease_internal_response(id, *lease)) : refusal_for(lease.error()));
+  const LeaseId id(asked->ID);
+  auto done = [id, responder = std::move(responder)](Result<node::LeaseDescription> lease) mutable {
+    if (!lease) return std::move(responder).respond(refusal_for(lease.error()));
+    const std::string response = with_empty_header(to_message(id, std::move(*lease)));
+    std::move(responder).respond(protobuf(wrap_lease_message(response)));
   };
-  questions_->describe(asked->id, asked->keys ? Keys::kInclude : Keys::kLeaveOut, std::move(done));
+  questions_->describe(id, asked->keys ? Keys::kInclude : Keys::kLeaveOut, std::move(done));
 }
 
 }  // namespace etcd::api

@@ -6,6 +6,7 @@
 
 #include "api/large_range.h"
 #include "apply/accesses.h"
+#include "apply/read_only.h"
 #include "apply/response.h"
 #include "base/check.h"
 #include "mvcc/key_range.h"
@@ -83,36 +84,62 @@ class WatchedAnswer final : public base::RopeSource {
   rpc::Timer patience_;
 };
 
+// A job's read() runs on a read thread, and returns how many bytes the answer will have.
+struct RangeJob {
+  std::size_t read(Call& call, mvcc::ReadViewRef newest, const apply::ResponseHeader&,
+                   rpc::ClientCharge& charge) {
+    base::Clock& clock = call.context.clock;
+    const std::int64_t begun_ns = clock.monotonic_ns();
+    view = std::move(newest);
+    result = mvcc::range(*view, apply::range_options(*request));
+    call.context.metrics.observe_range(result.has_value(), clock.monotonic_ns() - begun_ns);
+    if (!result) return 0;
+    charge.set(call.info().origin.account, LargeRange::memory_of(*result));
+    return bytes = LargeRange::bytes_of(*result);
+  }
+  Reply reply(Call& call) {
+    if (!result) return fail(result.error());
+    return range_response(call, apply::range_options(*request), std::move(view), std::move(*result),
+                          bytes);
+  }
+
+  const apply::RangeRequest* request;
+  mvcc::ReadViewRef view = {};
+  Result<mvcc::RangeResult> result = fail(Errc::kCanceled);
+  std::size_t bytes = 0;
+};
+
+struct TxnJob {
+  std::size_t read(Call& call, const mvcc::ReadViewRef& view, const apply::ResponseHeader& header,
+                   rpc::ClientCharge& charge) {
+    result = apply::run_read_txn(*view, *request, header, counts);
+    if (result) charge.set(call.info().origin.account, result->response.size());
+    return charge.bytes();
+  }
+  Reply reply(Call& call) {
+    call.context.metrics.count(counts);
+    if (!result) return fail(result.error());
+    call.lane.note_keys(call.info(),
+                        {first_key_of(*request), LongReads::kKeysOnLoop, result->response.size()});
+    call.count = result->succeeded ? 1 : 0;
+    return std::move(result->response);
+  }
+
+  const apply::TxnRequest* request;
+  apply::OperationCounts counts = {};
+  Result<apply::ReadTxnResult> result = fail(Errc::kCanceled);
+};
+
+std::uint64_t connection_of(const Call& call) {
+  return reinterpret_cast<std::uintptr_t>(call.info().peer.get());
+}
+
 }  // namespace
 
-struct LongReads::RangeJob {
-  apply::RangeRequest request;
-  Result<mvcc::RangeResult> result = fail(Errc::kUnknownOutcome);
-  std::size_t bytes = 0;  // of its key-values
-};
-
-struct LongReads::TxnJob {
-  apply::TxnRequest request;
-  apply::OperationCounts counts = {};
-  Result<apply::ReadTxnResult> result = fail(Errc::kUnknownOutcome);
-};
-
-struct LongReads::Read {
-  rpc::UnaryCall call;
-  Job job;
-  Peer peer;
-  rpc::Loop& loop;
-  apply::ResponseHeader header = {};
-  mvcc::ReadViewRef view = {};
-  rpc::ClientCharge charge{rpc::MemoryKind::kAnswers};  // for the result, until it is an answer
-  bool is_postponed = false;
-
-  const std::shared_ptr<rpc::Account>& account() const { return call.info().origin.account; }
-};
-
-LongReads::LongReads(Context& context, Callers& callers, const Replies& replies)
-    : context_(context), callers_(callers), replies_(replies) {}
-LongReads::~LongReads() = default;
+LongReads::LongReads(Context& context) : context_(context) {
+  for (const auto& lane : context.lanes.all())
+    queues_.try_emplace(lane.get(), context.options.read_threads - 1);
+}
 
 // To count keys at an older revision may mean to look at all of them, however few are asked for.
 std::int64_t keys_read(const mvcc::ReadView& view, const mvcc::RangeOptions& options,
@@ -163,193 +190,118 @@ bool LongReads::takes(const mvcc::ReadView& view, const apply::TxnRequest& reque
   return left == 0;
 }
 
-void LongReads::run(rpc::UnaryCall call, const apply::RangeRequest& request) { enqueue(std::move(call), RangeJob{request}); }
+rpc::Task<Reply> LongReads::range(Call& call, const apply::RangeRequest& request) {
+  return run(call, RangeJob{&request});
+}
 
-void LongReads::run(rpc::UnaryCall call, apply::TxnRequest request) { enqueue(std::move(call), TxnJob{std::move(request)}); }
+rpc::Task<Reply> LongReads::txn(Call& call, const apply::TxnRequest& request) {
+  return run(call, TxnJob{&request});
+}
 
-void LongReads::enqueue(rpc::UnaryCall call, Job job) {
+template <typename Job>
+rpc::Task<Reply> LongReads::run(Call& call, Job job) {
+  Queues& queues = queues_.at(&call.lane);
   call.progress().queued_ns = context_.clock.monotonic_ns();
-  Peer peer = call.info().peer;
-  auto read = std::unique_ptr<Read>(new Read{std::move(call), std::move(job), peer, context_.lanes.here().loop()});
-  Read& added = *read;
-  std::unique_lock lock(mutex_);
-  Line& line = lines_[std::move(peer)];
-  const bool may_start = line.reads.size() < max_reads_of_line();
-  line.reads.push_back(std::move(read));
-  lock.unlock();
-  if (may_start) start(added);
+  call.count = 0;
+  CO_TRY(co_await queues.unanswered.take(call.lane.loop(), connection_of(call)));
+  rpc::ClientCharge charge(rpc::MemoryKind::kAnswers);  // For the result, until it is an answer.
+  const Status has_read = co_await read(call, queues, job, charge);
+  CO_TRY(co_await queues.leaving.take(call.lane.loop(), connection_of(call)));
+  Reply reply = has_read ? job.reply(call) : fail(has_read.error());
+  release_after(call, queues, reply);
+  co_return reply;
 }
 
-// Each read that is submitted holds a view, so each lane limits the reads of a client.
-void LongReads::start(Read& read) {
-  context_.lanes.here().long_reads.take(read.account()->client.id, [this, &read] { submit(read); });
-}
-
-void LongReads::wait_for_memory(Read& read) {
-  read.view = {};
-  Lane& lane = context_.lanes.here();
-  const auto wait = [this, &lane, &read] {
-    lane.answer_memory.wait(read.account(), [this, &read] { submit(read); });
-  };
-  if (std::exchange(read.is_postponed, true)) return wait();
-  lane.postponed_reads.take(read.account()->client.id, wait);
-  lane.long_reads.give_back(read.account()->client.id);
-}
-
-void LongReads::submit(Read& read) {
-  read.view = context_.node.view();
-  read.header = context_.lanes.here().header(*read.view);
-  if (const Status may = check_caller(read); !may) {
-    std::visit([&](auto& job) { job.result = fail(may.error()); }, read.job);
-    return read.loop.post([this, &read] { finish(read); });
+// Only the result shows whether the answer is small enough to pass without free memory.
+template <typename Job>
+rpc::Task<Status> LongReads::read(Call& call, Queues& queues, Job& job, rpc::ClientCharge& charge) {
+  const std::shared_ptr<rpc::Account>& account = call.info().origin.account;
+  const auto submit = std::bind_front(&ReadTurns::run, &context_.lanes.read_turns(), account);
+  ClientSlots* slots = &queues.of_clients;
+  CO_TRY(co_await slots->take(call.lane.loop(), account->client.id));
+  Status status;
+  for (bool is_postponed = false; status; is_postponed = true) {
+    mvcc::ReadViewRef view = context_.node.view();
+    const apply::ResponseHeader header = call.lane.header(*view);
+    status = check_permissions(call, *job.request);
+    if (!status) break;
+    const auto is_done = co_await rpc::run_elsewhere<bool>(call.lane.loop(), submit, [&] {
+      call.progress().work_ns = context_.clock.monotonic_ns();
+      const bool has_memory = has_free_memory(*account, rpc::MemoryKind::kAnswers);
+      if (call.is_cancelled() || (is_postponed && !has_memory)) return call.is_cancelled();
+      const std::size_t bytes = job.read(call, std::move(view), header, charge);
+      call.progress().work_end_ns = context_.clock.monotonic_ns();
+      if (has_memory || bytes <= rpc::kMaxLightBytes) return true;
+      job = {job.request};
+      charge.clear();
+      return false;
+    });
+    if (is_done.value_or(true)) break;
+    view = {};
+    if (!is_postponed) {
+      std::exchange(slots, &queues.postponed)->give_back(account->client.id);
+      CO_TRY(co_await slots->take(call.lane.loop(), account->client.id));
+    }
+    status = co_await wait_for_memory(call);
   }
-  context_.lanes.read_turns().run(read.call.info().origin.account, [this, &read] {
-    // Nobody waits for what was cancelled, but its turn has to end.
-    read.call.progress().work_ns = context_.clock.monotonic_ns();
-    const bool is_done = read.call.is_cancelled() || try_to_carry_out(read);
-    read.call.progress().work_end_ns = context_.clock.monotonic_ns();
-    read.loop.post([this, &read, is_done] { is_done ? finish(read) : wait_for_memory(read); });
+  slots->give_back(account->client.id);
+  co_return status;
+}
+
+// The connection's next read begins when the answer has left, which a small answer does at once.
+// A large answer may be destroyed in the middle of anything that its connection does.
+void LongReads::release_after(Call& call, Queues& queues, Reply& reply) {
+  rpc::Loop& loop = call.lane.loop();
+  const std::uint64_t connection = connection_of(call);
+  // It holds the peer, so that no other connection gets the same number.
+  const auto release = [&queues, connection, peer = call.info().peer] {
+    queues.leaving.give_back(connection);
+    queues.unanswered.give_back(connection);
+  };
+  if (!reply.response || reply.response->size() < LargeRange::kLargeBytes) return loop.post(release);
+  WatchedAnswer::Events events;
+  events.on_slow = [&queues, connection, release](std::size_t left) {
+    std::size_t& slow_bytes = queues.slow_bytes[connection];
+    if (slow_bytes != 0 && slow_bytes + left > kMaxSlowBytes) return false;
+    slow_bytes += left;
+    release();
+    return true;
+  };
+  events.on_gone = [&loop, &queues, connection, release](std::size_t slow) {
+    loop.post([&queues, connection, release, slow] {
+      if (slow == 0) return release();
+      if ((queues.slow_bytes.at(connection) -= slow) == 0) queues.slow_bytes.erase(connection);
+    });
+  };
+  reply = base::Rope(std::make_unique<WatchedAnswer>(
+      std::move(*reply.response), loop, call.info().origin.account, std::move(events)));
+}
+
+Status check_permissions(const Call& call, const apply::RangeRequest& request) {
+  return call.callers.check_read(call.info(), request.key, request.range_end);
+}
+
+Status check_permissions(const Call& call, const apply::TxnRequest& request) {
+  if (!call.callers.is_auth_enabled()) return {};
+  apply::Accesses accesses;
+  apply::append_accesses(request, nullptr, accesses);
+  return call.callers.check(call.info(), accesses);
+}
+
+rpc::Wait<> wait_for_memory(Call& call) {
+  return call.lane.wait_for([&](auto resume) {
+    call.lane.answer_memory.wait(call.info().origin.account, std::move(resume));
   });
 }
 
-// Of the view that was just taken.
-Status LongReads::check_caller(const Read& read) {
-  if (!callers_.is_auth_enabled()) return {};
-  if (const auto* range = std::get_if<RangeJob>(&read.job)) {
-    return callers_.check_read(read.call.info(), range->request.key, range->request.range_end);
-  }
-  apply::Accesses accesses;
-  apply::append_accesses(std::get<TxnJob>(read.job).request, nullptr, accesses);
-  return callers_.check(read.call.info(), accesses);
-}
-
-// On the thread for it. Only the result shows whether the answer is small enough to pass anyway.
-bool LongReads::try_to_carry_out(Read& read) {
-  const bool has_memory = has_free_memory(*read.account(), rpc::MemoryKind::kAnswers);
-  if (!has_memory && read.is_postponed) return false;
-  carry_out(read);
-  const auto* const range = std::get_if<RangeJob>(&read.job);
-  const std::size_t bytes = range != nullptr ? range->bytes : read.charge.bytes();
-  if (has_memory || bytes <= rpc::kMaxLightBytes) return true;
-  std::visit([](auto& job) { job = {std::move(job.request)}; }, read.job);
-  read.charge.clear();
-  return false;
-}
-
-void LongReads::carry_out(Read& read) {
-  if (auto* txn = std::get_if<TxnJob>(&read.job)) {
-    txn->result = apply::run_read_txn(*read.view, txn->request, read.header, txn->counts);
-    read.view = {};  // the response is whole
-    if (txn->result) read.charge.set(read.account(), txn->result->response.size());
-    return;
-  }
-  auto& range = std::get<RangeJob>(read.job);
-  const std::int64_t begun_ns = context_.clock.monotonic_ns();
-  range.result = mvcc::range(*read.view, apply::range_options(range.request));
-  if (range.result) {
-    range.bytes = LargeRange::bytes_of(*range.result);
-    read.charge.set(read.account(), LargeRange::memory_of(*range.result));
-  }
-  context_.metrics.observe_range(range.result.has_value(), context_.clock.monotonic_ns() - begun_ns);
-}
-
-void LongReads::finish(Read& read) {
-  const std::uint64_t client = read.account()->client.id;
-  Lane& lane = context_.lanes.here();
-  ClientSlots& slots = read.is_postponed ? lane.postponed_reads : lane.long_reads;
-  answer_in_turn(read);
-  slots.give_back(client);
-}
-
-// The place in the line stays taken, without the read.
-void LongReads::answer_in_turn(Read& read) {
-  std::unique_ptr<Read> owned;
-  {
-    const std::lock_guard lock(mutex_);
-    Line& line = lines_.at(read.peer);
-    if (line.is_sending) return line.unsent.push_back(&read);
-    line.is_sending = true;
-    owned = std::move(*std::ranges::find(line.reads, &read, &std::unique_ptr<Read>::get));
-  }
-  std::visit([&](auto& job) { answer(*owned, job); }, owned->job);
-}
-
-void LongReads::answer(Read& read, RangeJob& job) {
-  if (!job.result) return reply(read, RequestType::kRange, fail(job.result.error()), 0);
-  const std::int64_t count = job.result->count;
-  const std::int64_t keys = keys_read(apply::range_options(job.request), count);
-  context_.lanes.here().note_keys(read.call.info(), {job.request.key, keys, job.bytes});
-  if (job.bytes < LargeRange::kLargeBytes) return reply(read, RequestType::kRange, apply::encode_range_response(read.header, *job.result), count);
-  auto large =
-      std::make_unique<LargeRange>(read.header, std::move(read.view), std::move(*job.result),
-                                   job.bytes, read.loop, read.call.info().origin);
-  reply(read, RequestType::kRange, base::Rope(std::move(large)), count);
-}
-
-void LongReads::answer(Read& read, TxnJob& job) {
-  context_.metrics.count(job.counts);
-  if (!job.result) return reply(read, RequestType::kReadonlyTxn, fail(job.result.error()), 0);
-  context_.lanes.here().note_keys(
-      read.call.info(), {first_key_of(job.request), kKeysOnLoop, job.result->response.size()});
-  reply(read, RequestType::kReadonlyTxn, std::move(job.result->response), job.result->succeeded ? 1 : 0);
-}
-
-// The connection's next read begins when the answer has left; one of few bytes does so at once.
-void LongReads::reply(Read& read, RequestType type, Result<base::Rope> response, std::int64_t count) {
-  const bool is_large = response && response->size() >= LargeRange::kLargeBytes;
-  if (is_large) response = base::Rope(watched(std::move(*response), read));
-  replies_.answer(std::move(read.call), type, std::move(response), count);
-  if (!is_large) next(read.peer);
-}
-
-// The answer may go in the middle of anything that its connection does.
-std::unique_ptr<base::RopeSource> LongReads::watched(base::Rope answer, const Read& read) {
-  WatchedAnswer::Events events;
-  events.on_slow = [this, peer = read.peer](std::size_t left) { return pass_over(peer, left); };
-  events.on_gone = [this, peer = read.peer, &loop = read.loop](std::size_t slow) {
-    loop.post([this, peer, slow] { slow == 0 ? next(peer) : forget_slow(peer, slow); });
-  };
-  return std::make_unique<WatchedAnswer>(std::move(answer), read.loop, read.account(),
-                                         std::move(events));
-}
-
-// Lets the next read begin although the answer is still here. False if too much is.
-bool LongReads::pass_over(const Peer& peer, std::size_t bytes) {
-  {
-    const std::lock_guard lock(mutex_);
-    Line& line = lines_.at(peer);
-    const std::size_t all = line.slow_bytes + bytes;
-    if (line.slow_bytes != 0 && all > kMaxSlowBytes) return false;
-    line.slow_bytes = all;
-  }
-  next(peer);
-  return true;
-}
-
-void LongReads::forget_slow(const Peer& peer, std::size_t bytes) {
-  const std::lock_guard lock(mutex_);
-  const auto line = lines_.find(peer);
-  line->second.slow_bytes -= bytes;
-  if (line->second.slow_bytes == 0 && line->second.reads.empty()) lines_.erase(line);
-}
-
-void LongReads::next(const Peer& peer) {
-  Read* first = nullptr;
-  {
-    const std::lock_guard lock(mutex_);
-    const auto line = lines_.find(peer);
-    line->second.is_sending = false;
-    for (Read* done : std::exchange(line->second.unsent, {}))
-      done->loop.post([this, done] { answer_in_turn(*done); });
-    auto& reads = line->second.reads;
-    reads.erase(std::ranges::find(reads, nullptr, &std::unique_ptr<Read>::get));
-    if (reads.size() < max_reads_of_line()) {
-      if (reads.empty() && line->second.slow_bytes == 0) lines_.erase(line);
-      return;
-    }
-    first = reads[max_reads_of_line() - 1].get();
-  }
-  start(*first);
+base::Rope range_response(Call& call, const mvcc::RangeOptions& options, mvcc::ReadViewRef&& view,
+                          mvcc::RangeResult&& result, std::size_t bytes) {
+  const apply::ResponseHeader header = call.lane.header(*view);
+  call.count = result.count;
+  call.lane.note_keys(call.info(), {options.key, keys_read(options, result.count), bytes});
+  if (bytes < LargeRange::kLargeBytes) return apply::encode_range_response(header, result);
+  return base::Rope(std::make_unique<LargeRange>(header, std::move(view), std::move(result), bytes,
+                                                 call.lane.loop(), call.info().origin));
 }
 
 }  // namespace etcd::api

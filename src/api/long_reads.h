@@ -8,23 +8,15 @@
 // If the client has no free memory for a large answer (rpc/client_memory.h), the result is dropped,
 // and the read is postponed until there is some.
 //
-// Called on the loops; the reading runs where Options::read_elsewhere has it run. Invariant:
-// whoever is in a line is started once, in order.
+// Its tasks run on the loops, and the reading where Options::read_elsewhere has it run.
 #pragma once
 
-#include <deque>
-#include <map>
 #include <memory>
-#include <mutex>
-#include <variant>
-#include <vector>
+#include <unordered_map>
 
-#include "api/auth/callers.h"
-#include "api/context.h"
+#include "api/call.h"
+#include "api/client_slots.h"
 #include "api/read_ranges.h"
-#include "api/replies.h"
-#include "apply/operation_counts.h"
-#include "apply/read_only.h"
 #include "apply/request.h"
 #include "mvcc/range.h"
 #include "mvcc/read_view.h"
@@ -40,9 +32,8 @@ class LongReads {
   // ...unless others have taken as long, and all together would have more bytes than that.
   static constexpr std::size_t kMaxSlowBytes = 256 << 20;
 
-  // All must outlive it. It must outlive what it has given to Options::read_elsewhere.
-  LongReads(Context& context, Callers& callers, const Replies& replies);
-  ~LongReads();
+  // `context` must outlive it.
+  explicit LongReads(Context& context);
 
   // Answers of more bytes than that wait for each other, so that others of their connection need not wait for all of them.
   static constexpr std::size_t kBytesOnLoop = 4 << 20;
@@ -58,49 +49,42 @@ class LongReads {
   // The keys of its compares and of the ranges in both branches count together: which branch is
   // taken takes reading to know. It has passed its checks.
   bool takes(const mvcc::ReadView& view, const apply::TxnRequest& request) const;
-  // On the call's loop. `request` looks into the call's bytes. The newest view at the time of reading is read, if the caller may read it then.
-  void run(rpc::UnaryCall call, const apply::RangeRequest& request);
-  void run(rpc::UnaryCall call, apply::TxnRequest request);
+  // These read the view that is newest at their turn, if the caller may read it then.
+  rpc::Task<Reply> range(Call& call, const apply::RangeRequest& request);
+  rpc::Task<Reply> txn(Call& call, const apply::TxnRequest& request);
 
  private:
-  struct RangeJob;
-  struct TxnJob;
-  struct Read;
-  using Peer = std::shared_ptr<const rpc::Peer>;
-  using Job = std::variant<RangeJob, TxnJob>;
-  struct Line {
-    std::deque<std::unique_ptr<Read>> reads;
-    bool is_sending = false;     // A large answer is leaving.
-    std::vector<Read*> unsent;   // These reads are done, and wait for that answer.
-    std::size_t slow_bytes = 0;  // of slow answers, for which no read waits
+  // The queues of one loop. The first two have slots for each client, the others for each connection.
+  struct Queues {
+    explicit Queues(std::size_t places) : of_clients(places), unanswered(places) {}
+
+    ClientSlots of_clients;    // Each of these reads holds a view.
+    ClientSlots postponed{1};  // These wait for memory.
+    ClientSlots unanswered;    // These are being read, or their answers are leaving.
+    ClientSlots leaving{1};
+    std::unordered_map<std::uint64_t, std::size_t> slow_bytes;  // No read waits for these answers.
   };
 
-  std::size_t max_reads_of_line() const { return context_.options.read_threads - 1; }
-  void enqueue(rpc::UnaryCall call, Job job);
-  void start(Read& read);
-  void wait_for_memory(Read& read);
-  void submit(Read& read);
-  Status check_caller(const Read& read);
-  bool try_to_carry_out(Read& read);
-  void carry_out(Read& read);
-  void finish(Read& read);
-  void answer_in_turn(Read& read);
-  void answer(Read& read, RangeJob& job);
-  void answer(Read& read, TxnJob& job);
-  void reply(Read& read, RequestType type, Result<base::Rope> response, std::int64_t count);
-  std::unique_ptr<base::RopeSource> watched(base::Rope answer, const Read& read);
-  bool pass_over(const Peer& peer, std::size_t bytes);
-  void forget_slow(const Peer& peer, std::size_t bytes);
-  void next(const Peer& peer);
+  template <typename Job>
+  rpc::Task<Reply> run(Call& call, Job job);
+  template <typename Job>
+  rpc::Task<Status> read(Call& call, Queues& queues, Job& job, rpc::ClientCharge& charge);
+  static void release_after(Call& call, Queues& queues, Reply& reply);
 
   Context& context_;
-  Callers& callers_;
-  const Replies& replies_;
-  std::mutex mutex_;
-  // By connection. The first max_reads_of_line() places of a line are being read or, once they are
-  // empty, being sent. A line without reads stays while it has slow answers.
-  std::map<Peer, Line> lines_;
+  std::unordered_map<const Lane*, Queues> queues_;
 };
+
+// Each checks that the caller may read the keys of a view that was taken before.
+Status check_permissions(const Call& call, const apply::RangeRequest& request);
+Status check_permissions(const Call& call, const apply::TxnRequest& request);
+
+// Waits until the client has free memory for a large answer.
+rpc::Wait<> wait_for_memory(Call& call);
+
+// Encodes the response, and notes its keys. `bytes` is LargeRange::bytes_of(result).
+base::Rope range_response(Call& call, const mvcc::RangeOptions& options, mvcc::ReadViewRef&& view,
+                          mvcc::RangeResult&& result, std::size_t bytes);
 
 // Returns how many keys the range looks at, or `limit` if that is fewer.
 std::int64_t keys_read(const mvcc::ReadView& view, const mvcc::RangeOptions& options,

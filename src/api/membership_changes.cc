@@ -1,7 +1,6 @@
 #include "api/membership_changes.h"
 
 #include <algorithm>
-#include <memory>
 #include <utility>
 
 #include "api/errors.h"
@@ -55,11 +54,12 @@ std::string promotion_text(const Error& error) {
   }
 }
 
-MembershipChanges::MembershipChanges(node::Node& node, const Options& options, base::Metrics& metrics, base::Clock& clock, base::Logger& logger)
-    : node_(node),
-      options_(options),
-      clock_(clock),
-      logger_(logger),
+MembershipChanges::MembershipChanges(Context& context, base::Metrics& metrics)
+    : lanes_(context.lanes),
+      node_(context.node),
+      options_(context.options),
+      clock_(context.clock),
+      logger_(context.logger),
       metrics_(metrics),
       promotions_(metrics.counter("etcd_server_learner_promote_successes", "The total number of successful learner promotions while this member is leader.")) {}
 
@@ -86,27 +86,45 @@ std::size_t MembershipChanges::connected(const std::vector<cluster::Member>& vot
   }));
 }
 
+rpc::Wait<std::vector<node::MemberReport>> MembershipChanges::survey(
+    const std::vector<cluster::Member>& members) const {
+  return lanes_.here().survey(members,
+                              {.urls = {},
+                               .target = std::string(node::kProgressPath),
+                               .timeout = std::chrono::nanoseconds(options_.election_timeout_ns)});
+}
+
 // A voter with a full disk answers, but stops taking entries while the others are a quorum. It
 // would miss the change that makes it necessary. Under the alarm, all voters take entries.
-void MembershipChanges::find_full_voters(base::UniqueFunction<void(const Ids&)> then) const {
+rpc::Task<MembershipChanges::Ids> MembershipChanges::find_full_voters() const {
   std::vector<cluster::Member> voters = voters_of(*node_.cluster());
-  if (!options_.strict_reconfig_check || !options_.peers.ask || voters.size() < 3 ||
-      node_.db_status().has_full_disks) {
-    return then({});
-  }
+  Ids full;
+  if (!options_.strict_reconfig_check || voters.size() < 3 || node_.db_status().has_full_disks)
+    co_return full;
   std::erase_if(voters, [&](const cluster::Member& voter) { return connected({voter}) == 0; });
-  const auto done = [then = std::make_shared<decltype(then)>(std::move(then))](
-                        const std::vector<node::MemberReport>& reports) {
-    Ids full;
-    for (const node::MemberReport& report : reports) {
-      if (report.state && report.state->has_full_disk) full.push_back(report.member.id);
-    }
-    (*then)(full);
-  };
-  node::survey(options_.peers.ask, node_.status().cluster_id, voters, done,
-               {.urls = {},
-                .target = std::string(node::kProgressPath),
-                .timeout = std::chrono::nanoseconds(options_.election_timeout_ns)});
+  const auto reports = co_await survey(voters);
+  for (const node::MemberReport& report : reports.value_or(std::vector<node::MemberReport>())) {
+    if (report.state && report.state->has_full_disk) full.push_back(report.member.id);
+  }
+  co_return full;
+}
+
+// Each member checks its own --max-learners when it applies the addition. A member with a lower
+// limit than the others would miss the learner, so the members are asked first.
+rpc::Task<Status> MembershipChanges::check_learner_limits() const {
+  std::vector<cluster::Member> members = node_.cluster()->members;
+  const auto learners = std::ranges::count(members, true, &cluster::Member::is_learner);
+  if (learners == 0) co_return Status();
+  std::erase_if(members, [&](const auto& one) { return one.id == node_.status().member_id; });
+  CO_TRY_ASSIGN(const auto reports, co_await survey(members));
+  for (const node::MemberReport& report : reports) {
+    const std::uint64_t limit = report.state ? report.state->max_learners : 0;
+    if (limit == 0 || std::cmp_less(learners, limit)) continue;
+    logger_.warn("rejecting member add request; another member allows no more learners",
+                 {{"remote-member-id", cluster::to_hex(report.member.id)}, {"max-learners", limit}});
+    co_return fail(Errc::kTooManyLearners);
+  }
+  co_return Status();
 }
 
 Status MembershipChanges::may_add(const cluster::Member& member, const Ids& full) const {
@@ -144,43 +162,10 @@ Status MembershipChanges::may_remove(MemberId id, Ids full) const {
   return {};
 }
 
-void MembershipChanges::add(const cluster::Member& member, std::int64_t deadline_ns, Done done) {
-  if (member.is_learner) return add_learner(member, deadline_ns, std::move(done));
-  find_full_voters([this, member, deadline_ns, done = std::move(done)](const Ids& full) mutable {
-    add(member, full, deadline_ns, std::move(done));
-  });
-}
-
-// Each member checks its own --max-learners when it applies the addition. A member with a lower
-// limit than the others would miss the learner, so the members are asked first.
-void MembershipChanges::add_learner(const cluster::Member& member, std::int64_t deadline_ns,
-                                    Done done) {
-  std::vector<cluster::Member> members = node_.cluster()->members;
-  const auto learners =
-      static_cast<std::uint64_t>(std::ranges::count(members, true, &cluster::Member::is_learner));
-  if (learners == 0 || !options_.peers.ask) return add(member, {}, deadline_ns, std::move(done));
-  std::erase_if(members,
-                [&](const cluster::Member& one) { return one.id == node_.status().member_id; });
-  const auto decide = [=, this, done = std::make_shared<Done>(std::move(done))](
-                          const std::vector<node::MemberReport>& reports) {
-    for (const node::MemberReport& report : reports) {
-      const std::uint64_t limit = report.state ? report.state->max_learners : 0;
-      if (limit == 0 || learners < limit) continue;
-      logger_.warn(
-          "rejecting member add request; another member allows no more learners",
-          {{"remote-member-id", cluster::to_hex(report.member.id)}, {"max-learners", limit}});
-      return (*done)(fail(Errc::kTooManyLearners));
-    }
-    add(member, {}, deadline_ns, std::move(*done));
-  };
-  node::survey(options_.peers.ask, node_.status().cluster_id, members, decide,
-               {.urls = {},
-                .target = std::string(node::kProgressPath),
-                .timeout = std::chrono::nanoseconds(options_.election_timeout_ns)});
-}
-
-void MembershipChanges::add(const cluster::Member& member, const Ids& full,
-                            std::int64_t deadline_ns, Done done) {
+rpc::Task<Status> MembershipChanges::add(cluster::Member member, std::int64_t deadline_ns) {
+  Ids full;
+  if (member.is_learner) CO_TRY(co_await check_learner_limits());
+  if (!member.is_learner) full = co_await find_full_voters();
   if (const Status may = may_add(member, full); !may) {
     const bool few_started = may.error().code == Errc::kMemberNotEnoughStarted;
     logger_.warn(few_started ? "rejecting member add request; not enough healthy members"
@@ -189,10 +174,10 @@ void MembershipChanges::add(const cluster::Member& member, const Ids& full,
                  {{"local-member-id", cluster::to_hex(node_.status().member_id)},
                   {"requested-member-add", cluster::member_text(member)},
                   base::LogField(may.error())});
-    return done(fail(may.error()));
+    co_return may;
   }
   const auto type = member.is_learner ? raft::ConfChangeType::kAddLearnerNode : raft::ConfChangeType::kAddNode;
-  change(type, member.id, cluster::member_json(member), deadline_ns, std::move(done));
+  co_return co_await change(type, member.id, cluster::member_json(member), deadline_ns);
 }
 
 // The second line names the member in another field, as in etcd.
@@ -210,81 +195,75 @@ void MembershipChanges::log_no_removal(MemberId id, const Error& why) const {
                 base::LogField(why)});
 }
 
-void MembershipChanges::remove(MemberId id, std::int64_t deadline_ns, Done done) {
-  find_full_voters([this, id, deadline_ns, done = std::move(done)](const Ids& full) mutable {
-    remove(id, full, deadline_ns, std::move(done));
-  });
-}
-
-void MembershipChanges::remove(MemberId id, const Ids& full, std::int64_t deadline_ns, Done done) {
+rpc::Task<Status> MembershipChanges::remove(MemberId id, std::int64_t deadline_ns) {
+  const Ids full = co_await find_full_voters();
   if (const Status may = may_remove(id, full); !may) {
     log_no_removal(id, may.error());
-    return done(fail(may.error()));
+    co_return may;
   }
-  change(raft::ConfChangeType::kRemoveNode, id, {}, deadline_ns, std::move(done));
+  co_return co_await change(raft::ConfChangeType::kRemoveNode, id, {}, deadline_ns);
 }
 
-void MembershipChanges::update(const cluster::Member& member, std::int64_t deadline_ns, Done done) {
-  change(raft::ConfChangeType::kUpdateNode, member.id, cluster::member_json(member), deadline_ns, std::move(done));
+rpc::Wait<> MembershipChanges::update(const cluster::Member& member, std::int64_t deadline_ns) {
+  return change(raft::ConfChangeType::kUpdateNode, member.id, cluster::member_json(member),
+                deadline_ns);
 }
 
-void MembershipChanges::promote_here(MemberId id, std::int64_t deadline_ns, Done tell) {
-  Done done = [this, tell = std::move(tell)](Result<std::vector<cluster::Member>> members) mutable {
-    count_promotion(members ? Status() : Status(fail(members.error())));
-    tell(std::move(members));
-  };
-  node_.check_learner(id, [this, id, deadline_ns, done = std::move(done)](const Status& ready) mutable {
-    if (!ready) return done(fail(ready.error()));
-    if (options_.strict_reconfig_check && !cluster::may_promote(node_.cluster()->members)) {
-      const Error few{Errc::kMemberNotEnoughStarted};
-      std::vector<cluster::Member> voters = voters_of(*node_.cluster());
-      voters.push_back({.id = id, .name = "promoted"});
-      log_few_started("promote", voters, node_.status(), logger_);
-      logger_.warn("rejecting member promote request; not enough healthy members",
-                   {{"local-member-id", cluster::to_hex(node_.status().member_id)},
-                    {"requested-member-remove-id", cluster::to_hex(id)},
-                    base::LogField(few)});
-      return done(fail(few));
-    }
-    const cluster::MemberChange promotion{.member = {.id = id}, .is_promote = true};
-    change(raft::ConfChangeType::kAddNode, id, cluster::member_change_json(promotion), deadline_ns, std::move(done));
-  });
+Status MembershipChanges::may_promote(MemberId id) const {
+  if (!options_.strict_reconfig_check || cluster::may_promote(node_.cluster()->members)) return {};
+  const Error few{Errc::kMemberNotEnoughStarted};
+  std::vector<cluster::Member> voters = voters_of(*node_.cluster());
+  voters.push_back({.id = id, .name = "promoted"});
+  log_few_started("promote", voters, node_.status(), logger_);
+  logger_.warn("rejecting member promote request; not enough healthy members",
+               {{"local-member-id", cluster::to_hex(node_.status().member_id)},
+                {"requested-member-remove-id", cluster::to_hex(id)},
+                base::LogField(few)});
+  return fail(few);
 }
 
-void MembershipChanges::promote(MemberId id, std::string token, std::int64_t deadline_ns, Done done) {
-  auto asked_here = [this, id, token = std::move(token), deadline_ns, done = std::move(done)](Result<std::vector<cluster::Member>> members) mutable {
-    if (members || members.error().code != Errc::kNotLeader) return done(std::move(members));
-    promote_at_leader(id, token, deadline_ns, std::move(done));
-  };
-  promote_here(id, deadline_ns, std::move(asked_here));
+rpc::Task<Status> MembershipChanges::promote_here(MemberId id, std::int64_t deadline_ns) {
+  Status outcome = co_await lanes_.here().wait_for(
+      [&](auto resume) { node_.check_learner(id, std::move(resume)); });
+  if (outcome) outcome = may_promote(id);
+  if (outcome) {
+    const std::string json = cluster::member_change_json({.member = {.id = id}, .is_promote = true});
+    outcome = co_await change(raft::ConfChangeType::kAddNode, id, json, deadline_ns);
+  }
+  count_promotion(outcome);
+  co_return outcome;
 }
 
-void MembershipChanges::promote_at_leader(MemberId id, const std::string& token, std::int64_t deadline_ns, Done done) {
-  if (!options_.peers.ask) return done(fail(Errc::kNoLeader));
+rpc::Task<Result<std::vector<cluster::Member>>> MembershipChanges::promote(
+    MemberId id, std::string token, std::int64_t deadline_ns) {
+  const Status here = co_await promote_here(id, deadline_ns);
   const auto view = node_.cluster();
+  if (here) co_return view->members;
+  if (here.error().code != Errc::kNotLeader) co_return fail(here.error());
+  if (!options_.peers.ask) co_return fail(Errc::kNoLeader);
   const cluster::Member* const leader = view->find(node_.status().leader);
-  if (leader == nullptr) return done(fail(Errc::kNotLeader));
+  if (leader == nullptr) co_return fail(Errc::kNotLeader);
   const std::int64_t left_ns = deadline_ns - clock_.monotonic_ns();
-  const auto shared_done = std::make_shared<Done>(std::move(done));
-  options_.peers.ask(
-      {.urls = leader->peer_urls,
-       .method = "POST",
-       .target = "/members/promote/" + std::to_string(id.value),
-       .fields = token.empty() ? rpc::HttpFields() : rpc::HttpFields{{"Authorization", token}},
-       .timeout = std::chrono::nanoseconds(
-           std::clamp<std::int64_t>(left_ns, 1, options_.request_timeout_ns))},
-      [shared_done](const Result<node::PeerResponse>& answer) {
-        if (!answer) return (*shared_done)(fail(Errc::kNotLeader));
-        if (answer->status != 200) return (*shared_done)(fail(promote_error(*answer)));
-        (*shared_done)(cluster::parse_member_list(answer->body));
-      });
+  const node::PeerRequest request{
+      .urls = leader->peer_urls,
+      .method = "POST",
+      .target = "/members/promote/" + std::to_string(id.value),
+      .fields = token.empty() ? rpc::HttpFields() : rpc::HttpFields{{"Authorization", token}},
+      .timeout = std::chrono::nanoseconds(
+          std::clamp<std::int64_t>(left_ns, 1, options_.request_timeout_ns))};
+  const auto answer = co_await lanes_.here().ask_peer(request);
+  if (!answer) co_return fail(Errc::kNotLeader);
+  if (answer->status != 200) co_return fail(promote_error(*answer));
+  co_return cluster::parse_member_list(answer->body);
 }
 
-void MembershipChanges::change(raft::ConfChangeType type, MemberId id, std::string context, std::int64_t deadline_ns, Done done) {
-  raft::ConfChange proposal{.id = 0, .type = type, .node_id = id, .context = base::SharedBytes(std::move(context))};
-  node_.change_membership(std::move(proposal), deadline_ns, [this, done = std::move(done)](const Status& applied) mutable {
-    if (!applied) return done(fail(applied.error()));
-    done(node_.cluster()->members);
+// It succeeds once this member has applied the change.
+rpc::Wait<> MembershipChanges::change(raft::ConfChangeType type, MemberId id, std::string context,
+                                      std::int64_t deadline_ns) {
+  return lanes_.here().wait_for([&](auto resume) {
+    node_.change_membership(
+        {.id = 0, .type = type, .node_id = id, .context = base::SharedBytes(std::move(context))},
+        deadline_ns, std::move(resume));
   });
 }
 

@@ -1,20 +1,16 @@
 // MembershipChanges: adding, removing, updating and promoting members, with etcd's checks before anything is proposed (--strict-reconfig-check): a
 // change must not leave a quorum that can't work.
 //
-// Owner: Api. Any thread; `done` runs on one of the node's threads, or within the call, with the members after the change.
+// Owner: Api. Its tasks run on the loops.
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <string>
 #include <vector>
 
-#include "api/options.h"
-#include "base/clock.h"
-#include "base/log.h"
+#include "api/context.h"
 #include "base/metrics.h"
 #include "cluster/member.h"
-#include "node/node.h"
 
 namespace etcd::api {
 
@@ -23,37 +19,36 @@ std::string promotion_text(const Error& error);
 
 class MembershipChanges {
  public:
-  using Done = base::UniqueFunction<void(Result<std::vector<cluster::Member>>)>;
-
-  // All must outlive it.
-  MembershipChanges(node::Node& node, const Options& options, base::Metrics& metrics, base::Clock& clock, base::Logger& logger);
+  // Both must outlive it.
+  MembershipChanges(Context& context, base::Metrics& metrics);
 
   // kMemberNotEnoughStarted, kUnhealthy before proposing; then what a proposal and cluster::Membership's checks give.
-  void add(const cluster::Member& member, std::int64_t deadline_ns, Done done);
-  void remove(MemberId id, std::int64_t deadline_ns, Done done);
-  void update(const cluster::Member& member, std::int64_t deadline_ns, Done done);
-  // Only the leader knows whether a learner is ready: elsewhere the leader is asked, and shown the caller's token (empty: none). kNotLeader: nobody
-  // has decided it, and it may be asked for again.
-  void promote(MemberId id, std::string token, std::int64_t deadline_ns, Done done);
-  // The same, but kNotLeader elsewhere.
-  void promote_here(MemberId id, std::int64_t deadline_ns, Done done);
+  rpc::Task<Status> add(cluster::Member member, std::int64_t deadline_ns);
+  rpc::Task<Status> remove(MemberId id, std::int64_t deadline_ns);
+  rpc::Wait<> update(const cluster::Member& member, std::int64_t deadline_ns);
+  // Only the leader knows whether a learner is ready, so it is asked, with the caller's token.
+  // Returns the members after the change. After kNotLeader, nothing is decided.
+  rpc::Task<Result<std::vector<cluster::Member>>> promote(MemberId id, std::string token,
+                                                          std::int64_t deadline_ns);
+  // The same, but any other member than the leader returns kNotLeader.
+  rpc::Task<Status> promote_here(MemberId id, std::int64_t deadline_ns);
 
  private:
   using Ids = std::vector<MemberId>;
 
-  void find_full_voters(base::UniqueFunction<void(const Ids& full)> then) const;
-  void add(const cluster::Member& member, const Ids& full, std::int64_t deadline_ns, Done done);
-  void add_learner(const cluster::Member& member, std::int64_t deadline_ns, Done done);
-  void remove(MemberId id, const Ids& full, std::int64_t deadline_ns, Done done);
+  rpc::Wait<std::vector<node::MemberReport>> survey(const std::vector<cluster::Member>& members) const;
+  rpc::Task<Ids> find_full_voters() const;
+  rpc::Task<Status> check_learner_limits() const;
   Status may_add(const cluster::Member& member, const Ids& full) const;
   Status may_remove(MemberId id, Ids full) const;
+  Status may_promote(MemberId id) const;
   void log_no_removal(MemberId id, const Error& why) const;
   std::size_t connected(const std::vector<cluster::Member>& voters, const Ids& full = {}) const;
-  void change(raft::ConfChangeType type, MemberId id, std::string context, std::int64_t deadline_ns, Done done);
-  void promote_at_leader(MemberId id, const std::string& token, std::int64_t deadline_ns, Done done);
-
+  rpc::Wait<> change(raft::ConfChangeType type, MemberId id, std::string context,
+                     std::int64_t deadline_ns);
   void count_promotion(const Status& outcome);
 
+  Lanes& lanes_;
   node::Node& node_;
   const Options& options_;
   base::Clock& clock_;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/api.h"
 #include "api/messages.h"
 #include "apply/space_quota.h"
 #include "cluster/version_text.h"
@@ -174,8 +173,6 @@ void NodeMetrics::update_clients() {
   named_clients_.update(usage);
   unnamed_clients_.update(usage);
 }
-
-std::vector<double> handling_buckets() { return {0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10}; }
 
 std::string NodeMetrics::text(Names names) {
   const std::lock_guard lock(mutex_);

@@ -52,6 +52,11 @@ struct TlsUse {
   std::shared_ptr<tls::Context> context;
 };
 
+// The bounds of grpc_server_handling_seconds with extensive metrics, for rpc::Options.
+inline std::vector<double> handling_buckets() {
+  return {0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10};
+}
+
 // Runs a job on a thread of its kind, oldest job first, until the Api is destroyed.
 using RunElsewhere = std::function<void(base::UniqueFunction<void()> job)>;
 

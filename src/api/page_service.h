@@ -9,9 +9,9 @@
 #include <optional>
 
 #include "api/auth/callers.h"
-#include "api/auth/methods.h"
 #include "api/context.h"
 #include "api/http_pages.h"
+#include "api/methods.h"
 #include "api/requests/recorder.h"
 
 namespace etcd::api {

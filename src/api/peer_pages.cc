@@ -92,17 +92,21 @@ void PeerPages::promote(const rpc::HttpRequest& request, rpc::HttpResponder resp
     refused = rpc::plain_error(500, text_of(may.error()));
   }
   if (refused) return std::move(responder).respond(std::move(*refused));
-  changes_.promote_here(MemberId(*id), 0, [this, id = *id, responder = std::move(responder)](const Result<std::vector<cluster::Member>>& members) mutable {
-    rpc::HttpResponse response{.status = 200, .headers = {{"Content-Type", "application/json"}}};
-    if (members) {
-      response.body = base::Rope(cluster::member_list_json(*members) + "\n");
-    } else {
-      logger_.warn("failed to promote a member", {{"member-id", cluster::to_hex(id)}, {"error", text_of(members.error())}});
-      response = rpc::plain_error(promote_status(members.error()), promotion_text(members.error()));
-    }
-    response.headers.push_back(cluster_field().front());
-    std::move(responder).respond(std::move(response));
-  });
+  lanes_.first().tasks.post(promote(MemberId(*id), std::move(responder)));
+}
+
+rpc::Task<> PeerPages::promote(MemberId id, rpc::HttpResponder responder) {
+  const Status promoted = co_await changes_.promote_here(id, 0);
+  rpc::HttpResponse response{.status = 200, .headers = {{"Content-Type", "application/json"}}};
+  if (promoted) {
+    response.body = base::Rope(cluster::member_list_json(node_.cluster()->members) + "\n");
+  } else {
+    logger_.warn("failed to promote a member",
+                 {{"member-id", cluster::to_hex(id)}, {"error", text_of(promoted.error())}});
+    response = rpc::plain_error(promote_status(promoted.error()), promotion_text(promoted.error()));
+  }
+  response.headers.push_back(cluster_field().front());
+  std::move(responder).respond(std::move(response));
 }
 
 void PeerPages::downgrade_enabled(const rpc::HttpRequest& request, rpc::HttpResponder responder) {

@@ -16,14 +16,14 @@ namespace etcd::api {
 class PeerPages {
  public:
   // All must outlive it.
-  PeerPages(node::Node& node, MembershipChanges& changes, const Callers& callers,
-            const Options& options, base::Clock& clock, base::Logger& logger)
-      : node_(node),
+  PeerPages(Context& context, MembershipChanges& changes, const Callers& callers)
+      : lanes_(context.lanes),
+        node_(context.node),
         changes_(changes),
         callers_(callers),
-        options_(options),
-        clock_(clock),
-        logger_(logger) {}
+        options_(context.options),
+        clock_(context.clock),
+        logger_(context.logger) {}
 
   // /members, /members/hashkv, /members/promote/, /version, /downgrade/enabled; 404 for the rest.
   void serve(rpc::HttpRequest request, rpc::HttpResponder responder);
@@ -33,8 +33,10 @@ class PeerPages {
   void hash_kv(const rpc::HttpRequest& request, rpc::HttpResponder responder);
   void downgrade_enabled(const rpc::HttpRequest& request, rpc::HttpResponder responder);
   void promote(const rpc::HttpRequest& request, rpc::HttpResponder responder);
+  rpc::Task<> promote(MemberId id, rpc::HttpResponder responder);
   rpc::HttpFields cluster_field() const;
 
+  Lanes& lanes_;
   node::Node& node_;
   MembershipChanges& changes_;
   const Callers& callers_;

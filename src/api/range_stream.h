@@ -7,9 +7,8 @@
 #pragma once
 
 #include "api/context.h"
-#include "api/gate.h"
+#include "api/methods.h"
 #include "api/requests/recorder.h"
-#include "rpc/service.h"
 
 namespace etcd::api {
 
@@ -20,9 +19,10 @@ class RangeStreams {
       : context_(context), gate_(gate), callers_(callers), recorder_(recorder) {}
 
   void register_methods(Methods& methods);
-  void start(rpc::StreamCall call, base::SharedBytes request);
 
  private:
+  rpc::Task<> serve(rpc::StreamCall call, base::SharedBytes bytes);
+
   Context& context_;
   Gate& gate_;
   Callers& callers_;

@@ -28,7 +28,8 @@ WatchService::WatchService(Context& context, Gate& gate, Callers& callers, ReadP
 }
 
 void WatchService::register_methods(Methods& methods) {
-  methods.add("etcdserverpb.Watch", "Watch", Rule::kByKeys, [this](rpc::StreamCall call) { watch(std::move(call)); });
+  methods.add_bidi("etcdserverpb.Watch", "Watch", Rule::kByKeys,
+                   std::bind_front(&WatchService::watch, this));
 }
 
 void WatchService::report(base::UniqueFunction<void(std::string)> done) {

@@ -6,6 +6,7 @@
 
 #include "api/context.h"
 #include "api/gate.h"
+#include "api/methods.h"
 #include "api/open_streams.h"
 #include "api/watch_session.h"
 #include "rpc/service.h"

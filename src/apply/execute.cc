@@ -258,9 +258,9 @@ Result<Rope> StateMachine::execute(const ClusterMemberAttrSetRequest& request, c
 }
 
 Status StateMachine::set_attributes(const ClusterMemberAttrSetRequest& request) {
-  std::vector<std::string> client_urls(request.client_urls.begin(), request.client_urls.end());
+  const auto [name, urls] = request.attributes.value_or(MemberAttributes());
   return state_.cluster.change_membership().set_attributes(
-      request.member, std::string(request.name), std::move(client_urls), state_.changes);
+      request.member, std::string(name), {urls.begin(), urls.end()}, state_.changes);
 }
 
 Result<Rope> StateMachine::execute(const DowngradeInfoSetRequest& request, const Call&) {

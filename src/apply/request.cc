@@ -1,8 +1,9 @@
 #include "apply/request.h"
 
-#include <algorithm>
 #include <utility>
 
+#include "apply/fields.h"
+#include "base/proto_fields.h"
 #include "base/wire_fields.h"
 #include "raft/codec.h"
 
@@ -15,47 +16,6 @@ using base::read_message;
 using base::WireField;
 using base::WireReader;
 using base::WireType;
-
-Status read_attributes(std::string_view bytes, ClusterMemberAttrSetRequest& out) {
-  return read_message("Attributes", bytes, [&](const WireField& field) {
-    if (field.number == 1) set(out.name, field);
-    if (field.number == 2 && field.type == WireType::kBytes) out.client_urls.push_back(field.bytes);
-  });
-}
-
-Result<ClusterVersionSetRequest> decode_cluster_version_set(std::string_view bytes) {
-  ClusterVersionSetRequest out;
-  TRY(read_message("ClusterVersionSetRequest", bytes, [&](const WireField& field) {
-    if (field.number == 1) set(out.version, field);
-  }));
-  if (!base::is_utf8(out.version)) return malformed("ClusterVersionSetRequest");
-  return out;
-}
-
-Result<ClusterMemberAttrSetRequest> decode_cluster_member_attr_set(std::string_view bytes) {
-  ClusterMemberAttrSetRequest out;
-  Status attributes;
-  TRY(read_message("ClusterMemberAttrSetRequest", bytes, [&](const WireField& field) {
-    if (field.number == 1) set(out.member, field);
-    if (field.number == 2 && field.type == WireType::kBytes && attributes)
-      attributes = read_attributes(field.bytes, out);
-  }));
-  TRY(std::move(attributes));
-  const bool valid =
-      base::is_utf8(out.name) && std::all_of(out.client_urls.begin(), out.client_urls.end(), base::is_utf8);
-  if (!valid) return malformed("ClusterMemberAttrSetRequest");
-  return out;
-}
-
-Result<DowngradeInfoSetRequest> decode_downgrade_info_set(std::string_view bytes) {
-  DowngradeInfoSetRequest out;
-  TRY(read_message("DowngradeInfoSetRequest", bytes, [&](const WireField& field) {
-    if (field.number == 1) set(out.enabled, field);
-    if (field.number == 2) set(out.version, field);
-  }));
-  if (!base::is_utf8(out.version)) return malformed("DowngradeInfoSetRequest");
-  return out;
-}
 
 // Where an entry has its id: etcd's old field in the entry itself, which wins if it is set, and the
 // field in the header.
@@ -80,9 +40,18 @@ Result<AnyRequest> any(Result<Request> decoded) {
   return AnyRequest(std::move(*decoded));
 }
 
+Result<AnyRequest> decode_by_field_list(std::uint32_t number, std::string_view bytes) {
+  auto of_auth = auth::decode_request(number, bytes);
+  if (of_auth || of_auth.error().code != Errc::kUnsupported) return any(std::move(of_auth));
+  Result<AnyRequest> decoded = AnyRequest();
+  each_small_request([&]<typename Request>(RequestKind kind, const Request&) {
+    if (std::to_underlying(kind) == number) decoded = any(base::from_proto<Request>(bytes));
+  });
+  return decoded;
+}
+
 // The request in field `number`; monostate if this version knows no such field.
 Result<AnyRequest> decode_any(std::uint32_t number, std::string_view bytes) {
-  if (auth::is_request(number)) return any(auth::decode_request(number, bytes));
   if (number == kDowngradeVersionTest) return AnyRequest(DowngradeVersionTestRequest{});
   switch (static_cast<RequestKind>(number)) {
     case RequestKind::kRange:
@@ -93,24 +62,8 @@ Result<AnyRequest> decode_any(std::uint32_t number, std::string_view bytes) {
       return any(decode_delete_range(bytes));
     case RequestKind::kTxn:
       return any(decode_txn(bytes, bytes.size() + 1));  // whatever the cluster has taken
-    case RequestKind::kCompaction:
-      return any(decode_compaction(bytes));
-    case RequestKind::kLeaseGrant:
-      return any(decode_lease_grant(bytes));
-    case RequestKind::kLeaseRevoke:
-      return any(decode_lease_revoke(bytes));
-    case RequestKind::kAlarm:
-      return any(decode_alarm(bytes));
-    case RequestKind::kLeaseCheckpoint:
-      return any(decode_lease_checkpoint(bytes));
-    case RequestKind::kClusterVersionSet:
-      return any(decode_cluster_version_set(bytes));
-    case RequestKind::kClusterMemberAttrSet:
-      return any(decode_cluster_member_attr_set(bytes));
-    case RequestKind::kDowngradeInfoSet:
-      return any(decode_downgrade_info_set(bytes));
     default:
-      return AnyRequest(std::monostate{});
+      return decode_by_field_list(number, bytes);
   }
 }
 
@@ -186,64 +139,6 @@ Result<DeleteRangeRequest> decode_delete_range(std::string_view bytes) {
         return set(out.range_end, field);
       case 3:
         return set(out.prev_kv, field);
-      default:
-        return;
-    }
-  }));
-  return out;
-}
-
-Result<CompactionRequest> decode_compaction(std::string_view bytes) {
-  CompactionRequest out;
-  TRY(read_message("CompactionRequest", bytes, [&](const WireField& field) {
-    if (field.number == 1) set(out.revision, field);
-    if (field.number == 2) set(out.physical, field);
-  }));
-  return out;
-}
-
-Result<LeaseGrantRequest> decode_lease_grant(std::string_view bytes) {
-  LeaseGrantRequest out;
-  TRY(read_message("LeaseGrantRequest", bytes, [&](const WireField& field) {
-    if (field.number == 1) set(out.ttl_s, field);
-    if (field.number == 2) set(out.id, field);
-  }));
-  return out;
-}
-
-Result<LeaseRevokeRequest> decode_lease_revoke(std::string_view bytes) {
-  LeaseRevokeRequest out;
-  TRY(read_message("LeaseRevokeRequest", bytes, [&](const WireField& field) {
-    if (field.number == 1) set(out.id, field);
-  }));
-  return out;
-}
-
-Result<LeaseCheckpointRequest> decode_lease_checkpoint(std::string_view bytes) {
-  LeaseCheckpointRequest out;
-  Status items;
-  TRY(read_message("LeaseCheckpointRequest", bytes, [&](const WireField& field) {
-    if (field.number != 1 || field.type != WireType::kBytes || !items) return;
-    LeaseCheckpointRequest::Item& item = out.checkpoints.emplace_back();
-    items = read_message("LeaseCheckpoint", field.bytes, [&](const WireField& inner) {
-      if (inner.number == 1) set(item.id, inner);
-      if (inner.number == 2) set(item.remaining_ttl_s, inner);
-    });
-  }));
-  TRY(std::move(items));
-  return out;
-}
-
-Result<AlarmRequest> decode_alarm(std::string_view bytes) {
-  AlarmRequest out;
-  TRY(read_message("AlarmRequest", bytes, [&](const WireField& field) {
-    switch (field.number) {
-      case 1:
-        return set(out.action, field);
-      case 2:
-        return set(out.member, field);
-      case 3:
-        return set(out.alarm, field);
       default:
         return;
     }

@@ -149,10 +149,14 @@ struct ClusterVersionSetRequest {
   std::string_view version;
 };
 
-struct ClusterMemberAttrSetRequest {
-  MemberId member;
+struct MemberAttributes {
   std::string_view name;
   std::vector<std::string_view> client_urls;
+};
+
+struct ClusterMemberAttrSetRequest {
+  MemberId member;
+  std::optional<MemberAttributes> attributes;
 };
 
 struct DowngradeInfoSetRequest {
@@ -175,15 +179,11 @@ struct InternalRaftRequest {
   AnyRequest request;  // monostate: none that this version knows
 };
 
+// The other requests have field lists: see fields.h.
 Result<RangeRequest> decode_range(std::string_view bytes);
 Result<PutRequest> decode_put(std::string_view bytes);
 Result<DeleteRangeRequest> decode_delete_range(std::string_view bytes);
 Result<TxnRequest> decode_txn(std::string_view bytes, std::size_t max_depth = kMaxTxnDepth);
-Result<CompactionRequest> decode_compaction(std::string_view bytes);
-Result<LeaseGrantRequest> decode_lease_grant(std::string_view bytes);
-Result<LeaseRevokeRequest> decode_lease_revoke(std::string_view bytes);
-Result<LeaseCheckpointRequest> decode_lease_checkpoint(std::string_view bytes);
-Result<AlarmRequest> decode_alarm(std::string_view bytes);
 Result<InternalRaftRequest> decode_internal(std::string_view bytes);
 // The id under which the proposer waits for the entry's outcome; 0 if it has none. For a normal
 // entry it is the id that decode_internal() finds, without the cost of decoding the request.

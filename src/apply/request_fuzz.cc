@@ -4,9 +4,11 @@
 #include <variant>
 
 #include "apply/check.h"
+#include "apply/fields.h"
 #include "apply/legacy_request.h"
 #include "apply/request.h"
 #include "base/check.h"
+#include "base/proto_fields.h"
 
 namespace {
 
@@ -33,10 +35,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     (void)check_overlaps(*txn);
     (void)txn->is_serializable();
   }
-  (void)decode_compaction(bytes);
-  (void)decode_lease_grant(bytes);
-  (void)decode_lease_checkpoint(bytes);
-  (void)decode_alarm(bytes);
+  (void)base::from_proto<CompactionRequest>(bytes);
+  (void)base::from_proto<LeaseGrantRequest>(bytes);
+  (void)base::from_proto<LeaseCheckpointRequest>(bytes);
+  (void)base::from_proto<AlarmRequest>(bytes);
   // A v2 method without a path also decodes as an unknown request, which stops the member.
   const auto entry = decode_internal(bytes);
   const bool is_known = entry && !std::holds_alternative<std::monostate>(entry->request);

@@ -1,6 +1,11 @@
 #include "apply/request_schema.h"
 
+#include <vector>
+
+#include "apply/fields.h"
+#include "auth/fields.h"
 #include "base/check.h"
+#include "base/proto_fields.h"
 
 namespace etcd::apply {
 
@@ -47,85 +52,65 @@ constexpr FieldSchema kTxnFields[] = {{1, kMessage, kRepeated, &kCompare},
                                       {3, kMessage, kRepeated, &kOperation}};
 constexpr MessageSchema kTxn{kTxnFields};
 
-constexpr FieldSchema kCompactionFields[] = {{1, kInteger}, {2, kBool}};
-constexpr MessageSchema kCompaction{kCompactionFields};
-
-constexpr FieldSchema kAlarmFields[] = {{1, kEnum}, {2, kInteger}, {3, kEnum}};
-constexpr MessageSchema kAlarm{kAlarmFields};
-
-// Many requests are nothing but numbers, or nothing but strings, from field 1 on.
-constexpr MessageSchema kEmpty{};
-constexpr FieldSchema kIntegerFields[] = {{1, kInteger}, {2, kInteger}};
-constexpr MessageSchema kOneInteger{std::span(kIntegerFields).first(1)};
-constexpr MessageSchema kTwoIntegers{kIntegerFields};
-constexpr FieldSchema kStringFields[] = {{1, kBytes}, {2, kBytes}, {3, kBytes}};
-constexpr MessageSchema kOneString{std::span(kStringFields).first(1)};
-constexpr MessageSchema kTwoStrings{std::span(kStringFields).first(2)};
-constexpr MessageSchema kThreeStrings{kStringFields};
-
-constexpr FieldSchema kLeaseCheckpointFields[] = {{1, kMessage, kRepeated, &kTwoIntegers}};
-constexpr MessageSchema kLeaseCheckpoint{kLeaseCheckpointFields};
-
-constexpr FieldSchema kUserOptionsFields[] = {{1, kBool}};
-constexpr MessageSchema kUserOptions{kUserOptionsFields};
-constexpr FieldSchema kUserAddFields[] = {
-    {1, kBytes}, {2, kBytes}, {3, kMessage, kSingular, &kUserOptions}, {4, kBytes}};
-constexpr MessageSchema kUserAdd{kUserAddFields};
-
-constexpr FieldSchema kPermissionFields[] = {{1, kEnum}, {2, kBytes}, {3, kBytes}};
-constexpr MessageSchema kPermission{kPermissionFields};
-constexpr FieldSchema kGrantPermissionFields[] = {{1, kBytes},
-                                                  {2, kMessage, kSingular, &kPermission}};
-constexpr MessageSchema kGrantPermission{kGrantPermissionFields};
-
-constexpr FieldSchema kAttributesFields[] = {{1, kBytes}, {2, kBytes, kRepeated}};
-constexpr MessageSchema kAttributes{kAttributesFields};
-constexpr FieldSchema kMemberAttrSetFields[] = {{1, kInteger},
-                                                {2, kMessage, kSingular, &kAttributes}};
-constexpr MessageSchema kMemberAttrSet{kMemberAttrSetFields};
-
-constexpr FieldSchema kDowngradeInfoSetFields[] = {{1, kBool}, {2, kBytes}};
-constexpr MessageSchema kDowngradeInfoSet{kDowngradeInfoSetFields};
-
 }  // namespace schemas
+
+template <typename Message>
+const MessageSchema& schema_by_field_list();
+
+struct SchemaBuilder {
+  template <typename T>
+  static FieldSchema field_schema(std::uint32_t number) {
+    using enum FieldSchema::Type;
+    if constexpr (base::IsVector<T> || base::IsOptional<T>) {
+      FieldSchema field = field_schema<typename T::value_type>(number);
+      if (base::IsVector<T>) field.label = FieldSchema::Label::kRepeated;
+      return field;
+    } else if constexpr (base::IsProtoNumber<T> || base::IsId<T>) {
+      return {number, std::is_enum_v<T> ? kEnum : Is<T, bool> ? kBool : kInteger};
+    } else if constexpr (base::IsProtoText<T>) {
+      return {number, kBytes};
+    } else {
+      return {.number = number, .type = kMessage, .message = &schema_by_field_list<T>()};
+    }
+  }
+  template <typename T>
+  void operator()(std::uint32_t number, std::string_view, const T&) {
+    fields.push_back(field_schema<T>(number));
+  }
+  void bytes(std::uint32_t number, std::string_view name, const auto& member) {
+    (*this)(number, name, member);
+  }
+
+  std::vector<FieldSchema> fields;
+};
+
+template <typename Message>
+const MessageSchema& schema_by_field_list() {
+  static const std::vector<FieldSchema> kFields = [] {
+    const Message message{};
+    SchemaBuilder builder;
+    each_field(message, builder);
+    return builder.fields;
+  }();
+  static const MessageSchema kSchema{kFields};
+  return kSchema;
+}
 
 }  // namespace
 
-// The switch has no default, so that a new kind of request does not compile without a schema.
 const MessageSchema& schema_of(RequestKind kind) {
-  switch (kind) {
-    case RequestKind::kRange: return schemas::kRange;
-    case RequestKind::kPut: return schemas::kPut;
-    case RequestKind::kDeleteRange: return schemas::kDeleteRange;
-    case RequestKind::kTxn: return schemas::kTxn;
-    case RequestKind::kCompaction: return schemas::kCompaction;
-    case RequestKind::kLeaseGrant: return schemas::kTwoIntegers;
-    case RequestKind::kLeaseRevoke: return schemas::kOneInteger;
-    case RequestKind::kAlarm: return schemas::kAlarm;
-    case RequestKind::kLeaseCheckpoint: return schemas::kLeaseCheckpoint;
-    case RequestKind::kAuthEnable:
-    case RequestKind::kAuthDisable:
-    case RequestKind::kAuthStatus:
-    case RequestKind::kAuthUserList:
-    case RequestKind::kAuthRoleList: return schemas::kEmpty;
-    case RequestKind::kAuthUserDelete:
-    case RequestKind::kAuthUserGet:
-    case RequestKind::kAuthRoleAdd:
-    case RequestKind::kAuthRoleDelete:
-    case RequestKind::kAuthRoleGet:
-    case RequestKind::kClusterVersionSet: return schemas::kOneString;
-    case RequestKind::kAuthUserGrantRole:
-    case RequestKind::kAuthUserRevokeRole: return schemas::kTwoStrings;
-    case RequestKind::kAuthenticate:
-    case RequestKind::kAuthUserChangePassword:
-    case RequestKind::kAuthRoleRevokePermission: return schemas::kThreeStrings;
-    case RequestKind::kAuthUserAdd: return schemas::kUserAdd;
-    case RequestKind::kAuthRoleGrantPermission: return schemas::kGrantPermission;
-    case RequestKind::kClusterMemberAttrSet: return schemas::kMemberAttrSet;
-    case RequestKind::kDowngradeInfoSet: return schemas::kDowngradeInfoSet;
-  }
-  CHECK(false, static_cast<std::uint32_t>(kind));
-  return schemas::kEmpty;
+  if (kind == RequestKind::kPut) return schemas::kPut;
+  if (kind == RequestKind::kTxn) return schemas::kTxn;
+  if (kind == RequestKind::kDeleteRange) return schemas::kDeleteRange;
+  if (kind == RequestKind::kRange) return schemas::kRange;
+  const MessageSchema* schema = nullptr;
+  const auto find = [&]<typename Request>(auto number, const Request&) {
+    if (static_cast<RequestKind>(number) == kind) schema = &schema_by_field_list<Request>();
+  };
+  each_small_request(find);
+  auth::each_request(find);
+  CHECK(schema != nullptr, static_cast<std::uint32_t>(kind));
+  return *schema;
 }
 
 }  // namespace etcd::apply

@@ -121,8 +121,8 @@ TEST_F(GoVectors, EntriesOfEveryKindAreRead) {
   EXPECT_EQ(internal<ClusterVersionSetRequest>("cluster_version_set").version, "3.7.0");
   const auto attributes = internal<ClusterMemberAttrSetRequest>("cluster_member_attr_set");
   EXPECT_EQ(attributes.member, MemberId(0xabc));
-  EXPECT_EQ(attributes.name, "m1");
-  EXPECT_EQ(attributes.client_urls, (std::vector<std::string_view>{"http://a", "http://b"}));
+  EXPECT_EQ(attributes.attributes->name, "m1");
+  EXPECT_EQ(attributes.attributes->client_urls, (std::vector<std::string_view>{"http://a", "http://b"}));
   EXPECT_TRUE(internal<DowngradeInfoSetRequest>("downgrade_info_set").enabled);
   EXPECT_EQ(internal<DowngradeInfoSetRequest>("downgrade_info_set").version, "3.6.0");
   internal<DowngradeVersionTestRequest>("downgrade_version_test");

@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <functional>
 
-#include "base/json_reader.h"
-#include "base/whole_number.h"
-#include "cluster/member.h"
+#include "base/json_fields.h"
 
 namespace etcd::archive {
 
@@ -16,14 +14,6 @@ constexpr std::size_t kMaxKnownWriters = 64;
 // A writer with this index is known, but vouches for no change of a client.
 constexpr LogIndex kOnlyKnown(1);
 
-Result<std::uint32_t> read_hex(const base::JsonReader& json, std::string_view key) {
-  std::string text = "0";
-  TRY(json.read(key, text));
-  const auto number = base::whole_number<std::uint32_t>(text, 16);
-  if (!number) return fail(Errc::kInvalid, std::string(key) + " is not a hexadecimal number");
-  return *number;
-}
-
 void close_all(std::vector<KnownWriter>& writers, LogIndex applied) {
   for (KnownWriter& writer : writers) {
     if (writer.is_live) writer = {.id = writer.id, .index = applied};
@@ -32,38 +22,27 @@ void close_all(std::vector<KnownWriter>& writers, LogIndex applied) {
 
 }  // namespace
 
-void write_fields(const WriterList& list, base::JsonWriter& json) {
-  json.field("version", 1).key("writers").begin_array();
-  for (const KnownWriter& writer : list.writers) {
-    json.begin_object().field("id", cluster::to_hex(std::uint64_t{writer.id}));
-    json.field("index", writer.index.value).field_if("live", writer.is_live).end_object();
-  }
-  json.end_array().field("term", list.term.value);
-  json.field("successorMark", cluster::to_hex(std::uint64_t{list.successor_mark}));
+void each_json_field(base::Is<KnownWriter> auto& m, auto&& visit) {
+  visit("id", m.id, base::kHexTextOrZero);
+  visit("index", m.index);
+  visit.if_set("live", m.is_live);
 }
 
-std::string to_json(const WriterList& list) {
-  base::JsonWriter json;
-  write_fields(list, json.begin_object());
-  return json.end_object().take();
+void each_json_field(base::Is<WriterList> auto& m, auto&& visit) {
+  base::visit_version(visit, 1);
+  visit("writers", m.writers);
+  visit("term", m.term);
+  visit("successorMark", m.successor_mark, base::kHexTextOrZero);
 }
+
+void write_fields(const WriterList& list, base::JsonWriter& json) {
+  each_json_field(list, base::JsonEncoder(json));
+}
+
+std::string to_json(const WriterList& list) { return base::json_text(list); }
 
 Result<WriterList> read_writer_list(std::string_view json) {
-  TRY_ASSIGN(const base::JsonReader reader, base::JsonReader::parse(json));
-  std::uint64_t version = 0;
-  TRY(reader.read("version", version));
-  if (version != 1) return fail(Errc::kInvalid, "the list of writers has an unknown version");
-  WriterList list;
-  TRY(reader.read("term", list.term.value));
-  TRY_ASSIGN(list.successor_mark, read_hex(reader, "successorMark"));
-  TRY_ASSIGN(const auto writers, reader.objects("writers"));
-  for (const base::JsonReader& one : writers) {
-    KnownWriter& writer = list.writers.emplace_back();
-    TRY_ASSIGN(writer.id, read_hex(one, "id"));
-    TRY(one.read("index", writer.index.value));
-    TRY(one.read("live", writer.is_live));
-  }
-  return list;
+  return base::from_json<WriterList>(json);
 }
 
 KnownWriters::KnownWriters(WriterId self, WriterList saved, LogIndex committed, Term term)

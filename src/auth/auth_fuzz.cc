@@ -30,9 +30,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   try_records(bytes);
   for (const std::uint32_t field : kFields) {
-    CHECK(auth::is_request(field), field);
-    (void)auth::decode_request(field, bytes);
+    const auto request = auth::decode_request(field, bytes);
+    CHECK(request || request.error().code == etcd::Errc::kInvalid, field);
   }
-  (void)auth::decode_authenticate(bytes);
   return 0;
 }

@@ -96,19 +96,9 @@ using Request =
                  UserListRequest, RoleListRequest, RoleAddRequest, RoleDeleteRequest, RoleGetRequest,
                  RoleGrantPermissionRequest, RoleRevokePermissionRequest>;
 
-// True if field `number` of InternalRaftRequest is one of these requests.
-bool is_request(std::uint32_t number);
-// The request in that field; is_request(number) must hold.
+// Decodes the request in field `number` of InternalRaftRequest; kUnsupported for other fields.
 Result<Request> decode_request(std::uint32_t number, std::string_view bytes);
-
-// For the api.
-Result<AuthenticateRequest> decode_authenticate(std::string_view bytes);  // passes over a client's field 3
-Result<UserAddRequest> decode_user_add(std::string_view bytes);
-Result<UserChangePasswordRequest> decode_user_change_password(std::string_view bytes);
-
-// What is proposed, as Go encodes it: the caller has put the hash in and left the password out.
-std::string encode(const AuthenticateRequest& request);
-std::string encode(const UserAddRequest& request);
-std::string encode(const UserChangePasswordRequest& request);
+// Encodes it as Go does. A request for the log must have the hash in place of the password.
+std::string encode(const Request& request);
 
 }  // namespace etcd::auth

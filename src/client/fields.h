@@ -1,19 +1,13 @@
-// The fields of each message in messages.h. Encoding, decoding and JSON all use this one list.
-//
-// each_field(message, visitor) calls visitor(number, name, member) for each field, in the order of
-// the numbers, or visitor.bytes(number, name, member) if its protobuf type is `bytes`.
+// The field lists (base/proto_fields.h) of the messages in messages.h. The client, etcdctl's JSON
+// and the server's services all use them.
 #pragma once
 
-#include <concepts>
-#include <type_traits>
-
+#include "base/field_list.h"
 #include "client/messages.h"
 
 namespace etcd::client {
 
-// True if `M` is one of the messages, const or not.
-template <typename M, typename... Messages>
-concept Is = (std::same_as<std::remove_const_t<M>, Messages> || ...);
+using base::Is;
 
 void each_field(Is<ResponseHeader> auto& m, auto&& visit) {
   visit(1, "cluster_id", m.cluster_id);

@@ -1,45 +1,32 @@
 #include "cluster/alarms.h"
 
-#include "base/wire.h"
+#include "base/proto_fields.h"
 #include "bolt/schema.h"
 
 namespace etcd::cluster {
 
-namespace {
-
-// AlarmMember {memberID 1, alarm 2}: the whole alarm is the record's key, its value is empty.
-std::string stored_key(const Alarm& alarm) {
-  std::string key;
-  base::WireWriter writer(key);
-  writer.varint_if(1, alarm.member.value);
-  writer.int64_if(2, static_cast<std::int64_t>(alarm.type));
-  return key;
+// etcd's AlarmMember. The whole alarm is the record's key, and its value is empty.
+void each_field(base::Is<Alarm> auto& m, auto&& visit) {
+  visit(1, "memberID", m.member);
+  visit(2, "alarm", m.type);
 }
 
-}  // namespace
-
 Status AlarmSet::load(std::string_view stored) {
-  Alarm alarm;
-  base::WireReader reader(stored);
-  while (const auto field = reader.next()) {
-    if (field->number == 1 && field->type == base::WireType::kVarint) alarm.member = MemberId(field->varint);
-    if (field->number == 2 && field->type == base::WireType::kVarint)
-      alarm.type = static_cast<AlarmType>(field->as_int32());
-  }
-  if (reader.failed()) return fail(Errc::kCorrupt, "alarm bucket: a key is no alarm");
-  alarms_.insert(alarm);
+  const auto alarm = base::from_proto<Alarm>(stored);
+  if (!alarm) return fail(Errc::kCorrupt, "alarm bucket: a key is no alarm");
+  alarms_.insert(*alarm);
   return {};
 }
 
 bool AlarmSet::activate(Alarm alarm, bolt::WriteBatch& changes) {
   if (alarm.type == AlarmType::kNone || !alarms_.insert(alarm).second) return false;
-  changes.put(bolt::schema::kAlarm, stored_key(alarm), std::string());
+  changes.put(bolt::schema::kAlarm, base::to_proto(alarm), std::string());
   return true;
 }
 
 bool AlarmSet::deactivate(Alarm alarm, bolt::WriteBatch& changes) {
   if (alarms_.erase(alarm) == 0) return false;
-  changes.erase(bolt::schema::kAlarm, stored_key(alarm));
+  changes.erase(bolt::schema::kAlarm, base::to_proto(alarm));
   return true;
 }
 

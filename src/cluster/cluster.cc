@@ -3,33 +3,25 @@
 #include <algorithm>
 #include <functional>
 
-#include "base/json_reader.h"
-#include "base/json_writer.h"
+#include "base/json_fields.h"
 #include "bolt/read_tx.h"
 #include "bolt/schema.h"
 
 namespace etcd::cluster {
 
+void each_json_field(base::Is<Downgrade> auto& m, auto&& visit) {
+  visit("target-version", m.target_version);
+  visit("enabled", m.enabled);
+}
+
 namespace {
 
 namespace schema = bolt::schema;
 
-std::string downgrade_json(const Downgrade& downgrade) {
-  base::JsonWriter json;
-  json.begin_object();
-  json.field("target-version", downgrade.target_version);
-  json.field("enabled", downgrade.enabled);
-  return json.end_object().take();
-}
-
 Result<Downgrade> parse_downgrade(std::string_view json) {
-  Downgrade downgrade;
-  const auto object = base::JsonReader::parse(json);
-  if (!object || !object->read("target-version", downgrade.target_version) ||
-      !object->read("enabled", downgrade.enabled) || (downgrade.enabled && !parse_version(downgrade.target_version))) {
-    return fail(Errc::kCorrupt, "cluster bucket: the downgrade record can't be read");
-  }
-  return downgrade;
+  auto downgrade = base::from_json<Downgrade>(json);
+  if (downgrade && (!downgrade->enabled || parse_version(downgrade->target_version))) return downgrade;
+  return fail(Errc::kCorrupt, "cluster bucket: the downgrade record can't be read");
 }
 
 }  // namespace
@@ -77,7 +69,7 @@ void Cluster::set_version(const Version& version, bolt::WriteBatch& changes) {
 void Cluster::set_downgrade(Downgrade downgrade, bolt::WriteBatch& changes) {
   view_.reset();
   downgrade_ = std::move(downgrade);
-  changes.put(schema::kCluster, std::string(schema::kDowngrade), downgrade_json(downgrade_));
+  changes.put(schema::kCluster, std::string(schema::kDowngrade), base::json_text(downgrade_));
 }
 
 std::shared_ptr<const View> Cluster::view() {

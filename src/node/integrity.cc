@@ -1,25 +1,11 @@
 #include "node/integrity.h"
 
 #include <algorithm>
-#include <array>
 
 namespace etcd::node {
 
-namespace {
-
-constexpr std::array<std::string_view, 6> kConditionNames = {"sound",   "damaged",   "differs",
-                                                             "leaving", "repairing", "empty"};
-
-}  // namespace
-
 std::string_view name_of(Condition condition) {
   return kConditionNames.at(static_cast<std::size_t>(condition));
-}
-
-std::optional<Condition> parse_condition(std::string_view name) {
-  const auto* const found = std::ranges::find(kConditionNames, name);
-  if (found == kConditionNames.end()) return std::nullopt;
-  return static_cast<Condition>(found - kConditionNames.begin());
 }
 
 void Integrity::report(const Fault& fault) {

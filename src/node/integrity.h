@@ -4,6 +4,7 @@
 // process exits, since repairs happen at a start.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <cstdint>
 #include <functional>
@@ -26,8 +27,9 @@ enum class Condition : std::uint8_t {
   kEmpty,      // It has no data, and waits to join or to found a cluster.
 };
 
+inline constexpr std::array<std::string_view, 6> kConditionNames = {
+    "sound", "damaged", "differs", "leaving", "repairing", "empty"};
 std::string_view name_of(Condition condition);
-std::optional<Condition> parse_condition(std::string_view name);
 
 struct Fault {
   // A later kind is worse than an earlier one.

@@ -192,7 +192,8 @@ void Callers::check_lease(const rpc::CallInfo& info, std::optional<LeaseId> leas
 
 bool Callers::has_verified_signature(const rpc::CallInfo& info) {
   Lane& lane = context_.lanes.here();
-  if (!signatures_.are_worthwhile() || !lane.users().enabled()) return true;
+  const bool is_costly = verifier_.exists() && tokens_.are_signed() && !tokens_.are_cheap_to_read();
+  if (!is_costly || !lane.users().enabled()) return true;
   const auto token = token_of(info.metadata);
   if (!token) return true;
   const Moment now = this->now();
@@ -242,15 +243,10 @@ bool Callers::is_settled(const rpc::CallInfo& info) {
   return !index || *index < lane.status().applied.value || tokens_.find_simple(*token) != nullptr;
 }
 
-// Calls that come with the same token meanwhile wait with the first.
-void Callers::verify(const std::string& token, CallerMemory::Next next) {
-  Lane& lane = context_.lanes.here();
-  if (!lane.callers().wait_for(token, std::move(next))) return;
-  signatures_.check(token, lane.loop(), [this, &lane, token](Result<Tokens::Verified> verified) { on_verified(lane, token, std::move(verified)); });
-}
-
-// Where there were too many to verify, those that wait now are refused, and nothing is held against the token.
-void Callers::on_verified(Lane& lane, const std::string& token, Result<Tokens::Verified> verified) {
+// If too many signatures wait, the waiting calls are refused, but the token is not.
+rpc::Task<> Callers::verify(Lane& lane, std::string token) {
+  auto verified = co_await verifier_.result_of<Tokens::Verified>(
+      lane.loop(), [&] { return tokens_.read_signed(token); });
   Status settled;
   if (verified) {
     lane.callers().add(token, Caller::by_token(std::move(verified->claims), verified->key), now());
@@ -262,28 +258,23 @@ void Callers::on_verified(Lane& lane, const std::string& token, Result<Tokens::V
   for (auto& next : lane.callers().take_waiting(token)) next(settled);
 }
 
-void Callers::settle(const rpc::CallInfo& info, CallerMemory::Next next) {
-  if (has_verified_signature(info)) return catch_up(info, std::move(next));
-  verify(std::string(*token_of(info.metadata)),
-         [this, &info, next = std::move(next)](const Status& verified) mutable {
-           if (!verified || !is_ahead(*token_of(info.metadata))) return next(verified);
-           catch_up(info, std::move(next));
-         });
-}
-
-// If the member does not catch up, the token is judged by what the member knows. A newer token
-// shows that other members have served, so a single retry is worth it.
-void Callers::catch_up(const rpc::CallInfo& info, CallerMemory::Next next) {
+// Calls with the same token share one verification. If the member does not catch up, the token is
+// judged by what the member knows. A newer token shows that other members have served, so a single
+// retry is worth it.
+rpc::Task<Status> Callers::settle(const rpc::CallInfo& info) {
+  Lane& lane = context_.lanes.here();
+  if (!has_verified_signature(info)) {
+    const std::string_view token = *token_of(info.metadata);
+    CO_TRY(co_await lane.wait_for([&](auto resume) {
+      if (lane.callers().wait_for(token, std::move(resume)))
+        lane.tasks.start(verify(lane, std::string(token)));
+    }));
+    if (!is_ahead(token)) co_return Status();
+  }
   node::Requester requester = requester_of(info);
   if (requester == node::Requester::kOnceMovingClient) requester = node::Requester::kMovingClient;
-  context_.lanes.here().read_barrier(
-      requester, [next = std::move(next)](const Status& barrier) mutable {
-        next(!barrier && barrier.error().code == Errc::kCannotServe ? barrier : Status());
-      });
-}
-
-void Callers::wait_despite_outage(CallerMemory::Next next) {
-  context_.lanes.here().read_barrier(node::Requester::kWaitingClient, std::move(next));
+  const Status barrier = co_await lane.read_barrier(requester);
+  co_return !barrier && barrier.error().code == Errc::kCannotServe ? barrier : Status();
 }
 
 }  // namespace etcd::api

@@ -11,7 +11,7 @@
 #include <span>
 #include <string_view>
 
-#include "api/auth/signature_checks.h"
+#include "api/auth/elsewhere.h"
 #include "api/auth/tokens.h"
 #include "api/caller.h"
 #include "api/context.h"
@@ -30,8 +30,14 @@ std::optional<std::string_view> certificate_user(const rpc::CallInfo& info, cons
 
 class Callers {
  public:
-  // All must outlive it.
-  Callers(Context& context, Tokens& tokens, SignatureChecks& signatures) : context_(context), tokens_(tokens), signatures_(signatures) {}
+  // After a start, all clients come at once, most with a token of their own.
+  static constexpr int kMaxWaitingSignatures = 8192;
+
+  // Both must outlive it.
+  Callers(Context& context, Tokens& tokens)
+      : context_(context),
+        tokens_(tokens),
+        verifier_(context.options.verify_elsewhere, kMaxWaitingSignatures) {}
 
   // Who calls, to be asked again later, when the call may be over.
   Caller caller(const rpc::CallInfo& info);
@@ -64,15 +70,11 @@ class Callers {
   Status check_lease_keys(const rpc::CallInfo& info, std::span<const std::string> keys, auth::Access::Kind kind);
 
   // Returns whether the caller is known at once. It is not if the token's signature has to be
-  // verified, or if the token may be newer than this member's state. settle() then calls `next` on
-  // this loop, after the verification or a read barrier, whatever their result. `next` holds the
-  // call, and must refuse it if it gets an error: kTooManyRequests if too many signatures wait, or
-  // kCannotServe during an outage.
+  // verified, or if the token may be newer than this member's state.
   bool is_settled(const rpc::CallInfo& info);
-  void settle(const rpc::CallInfo& info, CallerMemory::Next next);
-  // After kCannotServe: waits for the member to catch up, unless the outage will last. `next` gets
-  // the result of the read barrier, such as kTimeout.
-  void wait_despite_outage(CallerMemory::Next next);
+  // Waits for the verification or for a read barrier, whatever their result. Errors:
+  // kTooManyRequests if too many signatures wait, and kCannotServe during an outage.
+  rpc::Task<Status> settle(const rpc::CallInfo& info);
 
  private:
   Moment now() const;
@@ -88,14 +90,13 @@ class Callers {
   bool has_verified_signature(const rpc::CallInfo& info);
   const Caller* find_quietly(std::string_view token);
   bool is_ahead(std::string_view token);
-  void verify(const std::string& token, CallerMemory::Next next);
-  void catch_up(const rpc::CallInfo& info, CallerMemory::Next next);
-  void on_verified(Lane& lane, const std::string& token, Result<Tokens::Verified> verified);
+  rpc::Task<> verify(Lane& lane, std::string token);
   void complain(std::string_view token, const Error& error);
 
   Context& context_;
   Tokens& tokens_;
-  SignatureChecks& signatures_;
+  // A signature takes up to 1 ms, which a stranger could make a loop spend on every request.
+  Elsewhere verifier_;
 };
 
 }  // namespace etcd::api

@@ -59,8 +59,7 @@ class CallersTest : public ::testing::Test {
                   api_metrics, watch_metrics, progress_on_read,
                   quotas,      clock,         base::null_logger()};
   const std::unique_ptr<Tokens> tokens = std::move(*Tokens::open({}, {.metrics = metrics, .clock = clock, .logger = base::null_logger()}));
-  SignatureChecks signatures{*tokens, {}};
-  Callers callers{context, *tokens, signatures};
+  Callers callers{context, *tokens};
 };
 
 TEST_F(CallersTest, ACertificateWithoutANameIsSomebodyWhoHasNoPermission) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/unique_function.h"
+#include "rpc/wait.h"
 
 namespace etcd::api {
 
@@ -31,6 +32,12 @@ class Elsewhere {
     };
     if (!run_) return in_place();
     run_(std::move(in_place));
+  }
+  // Both of the above, for a task on `loop`. Without a place, the result is kTooManyRequests.
+  template <typename T>
+  rpc::Wait<T> result_of(rpc::Loop& loop, auto job) {
+    if (!take_place()) return {loop, [](auto resume) { resume(fail(Errc::kTooManyRequests)); }};
+    return rpc::run_elsewhere<T>(loop, std::bind_front(&Elsewhere::run, this), std::move(job));
   }
 
  private:

@@ -25,28 +25,25 @@ std::string Passwords::make_nobodys_hash(int cost) {
   return (cost < 10 ? "$2a$0" : "$2a$") + std::to_string(cost) + "$" + std::string(kSaltAndHash, '.');
 }
 
-void Passwords::hash(std::string password, rpc::Loop& loop, base::UniqueFunction<void(Result<std::string>)> done) {
-  if (!elsewhere_.take_place()) return done(fail(Errc::kTooManyRequests));
-  elsewhere_.run([this, &loop, password = std::move(password), done = std::move(done)]() mutable {
-    auto hash = auth::bcrypt_hash(password, cost_, secret_bytes<std::tuple_size_v<auth::BcryptSalt>>());
-    loop.post([done = std::move(done), hash = std::move(hash)]() mutable { done(std::move(hash)); });
+rpc::Wait<std::string> Passwords::hash(std::string password, rpc::Loop& loop) {
+  return elsewhere_.result_of<std::string>(loop, [this, password = std::move(password)] {
+    return auth::bcrypt_hash(password, cost_, secret_bytes<std::tuple_size_v<auth::BcryptSalt>>());
   });
 }
 
-void Passwords::check(std::uint64_t client, Login login, rpc::Loop& loop,
-                      base::UniqueFunction<bool()> is_wanted,
-                      base::UniqueFunction<void(Status)> done) {
-  if (cache_.has({login.user, login.password, login.hash}, clock_.monotonic_ns())) return done({});
-  std::unique_lock lock(mutex_);
-  const bool is_first = !waiting_.contains(login);
-  if (is_first && !take_place(client)) {
+rpc::Wait<> Passwords::check(const rpc::CallInfo& call, Login login, rpc::Loop& loop) {
+  const auto begin = [&](rpc::Resume<void> resume) {
+    if (cache_.has({login.user, login.password, login.hash}, clock_.monotonic_ns())) return resume();
+    const std::uint64_t client = call.client().id;
+    std::unique_lock lock(mutex_);
+    const bool is_first = !waiting_.contains(login);
+    if (is_first && !take_place(client)) return resume(fail(Errc::kTooManyRequests));
+    waiting_[login].push_back({call.origin.is_canceled, std::move(resume)});
+    if (is_first) order_.push(client, {client, waiting_.find(login)});
     lock.unlock();
-    return done(fail(Errc::kTooManyRequests));
-  }
-  waiting_[login].push_back({&loop, std::move(is_wanted), std::move(done)});
-  if (is_first) order_.push(client, {client, waiting_.find(login)});
-  lock.unlock();
-  if (is_first) elsewhere_.run([this] { check_next(); });
+    if (is_first) elsewhere_.run([this] { check_next(); });
+  };
+  return {loop, begin};
 }
 
 // The caller holds the mutex.
@@ -66,7 +63,7 @@ void Passwords::check_next() {
   CHECK(place.has_value(), "each job has a login");
   if (--places_.at(place->client) == 0) places_.erase(place->client);
   const auto waiting = place->login;
-  if (std::ranges::any_of(waiting->second, [](Asker& asker) { return asker.is_wanted(); })) {
+  if (std::ranges::any_of(waiting->second, [](Asker& asker) { return !*asker.is_canceled; })) {
     lock.unlock();
     status = check_now(waiting->first);
     lock.lock();
@@ -74,9 +71,7 @@ void Passwords::check_next() {
   std::vector<Asker> askers = std::move(waiting->second);
   waiting_.erase(waiting);
   lock.unlock();
-  for (Asker& asker : askers) {
-    asker.loop->post([done = std::move(asker.done), status]() mutable { done(std::move(status)); });
-  }
+  for (Asker& asker : askers) asker.resume(status);
 }
 
 Status Passwords::check_now(const Login& login) {

@@ -22,8 +22,8 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/result.h"
-#include "base/unique_function.h"
-#include "rpc/loop.h"
+#include "rpc/call.h"
+#include "rpc/wait.h"
 
 namespace etcd::api {
 
@@ -46,7 +46,7 @@ class Passwords {
         cache_(make_key()) {}
 
   // bcrypt's text with a new salt. kTooManyRequests, and the errors of auth::bcrypt_hash().
-  void hash(std::string password, rpc::Loop& loop, base::UniqueFunction<void(Result<std::string>)> done);
+  rpc::Wait<std::string> hash(std::string password, rpc::Loop& loop);
 
   struct Login {
     std::string user;
@@ -56,17 +56,13 @@ class Passwords {
   };
   // What no password has as its hash. To check against it takes as long as against a user's, so that it does not show who is one.
   const std::string& nobodys_hash() const { return nobodys_hash_; }
-  // Success, kAuthFailed or kTooManyRequests. Within the call if that is known already. If
-  // `is_wanted` says no when its turn comes, nothing is computed: kCanceled. On the loop's thread.
-  // `client` is a rpc::Client::id.
-  void check(std::uint64_t client, Login login, rpc::Loop& loop,
-             base::UniqueFunction<bool()> is_wanted, base::UniqueFunction<void(Status)> done);
+  // Errors: kAuthFailed, kTooManyRequests; kCanceled if the call has ended before its turn.
+  rpc::Wait<> check(const rpc::CallInfo& call, Login login, rpc::Loop& loop);
 
  private:
   struct Asker {
-    rpc::Loop* loop;
-    base::UniqueFunction<bool()> is_wanted;
-    base::UniqueFunction<void(Status)> done;
+    const std::atomic<bool>* is_canceled;
+    rpc::Resume<void> resume;
   };
 
   struct Place {

@@ -5,7 +5,7 @@
 #include <deque>
 #include <filesystem>
 
-#include "api/auth/signature_checks.h"
+#include "api/auth/callers.h"
 #include "api/caller.h"
 #include "api/testing/auth_world.h"
 #include "proto/kv_service.pb.h"
@@ -160,10 +160,10 @@ TEST_F(SignedCallers, AFloodOfWrongTokensRefusesStrangersAndNobodyElse) {
   const std::string known = token_of("keeper");
   EXPECT_EQ(range(known).code, "0");
   const std::string honest = token_of("root");
-  begin_ranges(SignatureChecks::kMaxWaiting);
-  EXPECT_EQ(jobs.size(), static_cast<std::size_t>(SignatureChecks::kMaxWaiting));
+  begin_ranges(Callers::kMaxWaitingSignatures);
+  EXPECT_EQ(jobs.size(), static_cast<std::size_t>(Callers::kMaxWaitingSignatures));
   const std::int32_t one_too_many = begin_range(honest);
-  EXPECT_EQ(jobs.size(), static_cast<std::size_t>(SignatureChecks::kMaxWaiting));
+  EXPECT_EQ(jobs.size(), static_cast<std::size_t>(Callers::kMaxWaitingSignatures));
   EXPECT_EQ(rig->outcome_of(one_too_many).message, "etcdserver: too many requests");
   const std::int32_t stream = rig->begin("Watch/Watch", watch_request(), {{"token", honest}});
   EXPECT_EQ(rig->outcome_of(stream).message, "etcdserver: too many requests");

@@ -1,184 +1,128 @@
 #include "api/concurrency/contender.h"
 
+#include <array>
+#include <charconv>
 #include <utility>
 
-#include "api/concurrency/messages.h"
-#include "api/errors.h"
+#include "api/messages.h"
 #include "mvcc/key_value.h"
+#include "watch/local_watch.h"
 
 namespace etcd::api {
 
 namespace {
 
-rpc::GrpcStatus unknown(const char* text) { return {rpc::GrpcCode::kUnknown, text}; }
-
-RequestRecord author_of(const rpc::CallInfo& info) {
-  return {.client = info.client().name,
-          .host = info.client().host,
-          .port = info.client_port(),
-          .method = info.method->name};
+std::string contender_key(const std::string& prefix, LeaseId lease) {
+  std::array<char, 24> digits{};
+  char* const end = std::to_chars(digits.begin(), digits.end(), lease.value, 16).ptr;
+  return prefix + std::string(digits.begin(), end);
 }
 
 }  // namespace
 
-void Contender::start(const Parts& parts, Request request, rpc::UnaryCall call) {
-  std::make_shared<Contender>(parts, std::move(request), std::move(call))->begin();
+// The key is deleted before the caller gets its error. Otherwise a retry with the same lease could
+// find the key, and lose it later.
+rpc::Task<Reply> Contender::run() {
+  Result<client::ResponseHeader> won = co_await contend();
+  if (call_.is_cancelled()) won = fail(Errc::kCanceled);
+  if (!won) {
+    if (deletes_key_after(won.error())) {
+      const CreatedTxn deletion{key_, created_, {delete_op(key_)}};
+      (void)co_await write(Operation::kDelete, deletion);
+    }
+    co_return client_status(won.error());
+  }
+  const LeaderKey leader{request_.name, key_, created_, request_.lease};
+  co_return Reply::with(ConcurrencyResponse{*won, is_lock_ ? key_ : base::to_proto(leader)});
 }
 
-Contender::Contender(const Parts& parts, Request request, rpc::UnaryCall call)
-    : parts_(parts),
-      request_(std::move(request)),
-      call_(std::move(call)),
-      deadline_ns_(call_->info().deadline_ns),
-      author_(author_of(call_->info())) {}
+// The key may exist from an earlier call with the same lease. A lock also asks for the oldest key,
+// so that it needs no further step if nobody else is there.
+rpc::Task<Result<client::ResponseHeader>> Contender::contend() {
+  CO_TRY_ASSIGN(request_.lease, co_await client_.lease_or_new(request_.lease));
+  key_ = contender_key(prefix_, request_.lease);
+  const client::RequestOp put = put_op(key_, request_.value, request_.lease);
+  CreatedTxn join{key_, Revision(0), {put}, {get_op(key_)}};
+  if (is_lock_) join.success.push_back(oldest_op(prefix_));
+  if (is_lock_) join.failure.push_back(oldest_op(prefix_));
+  CO_TRY_ASSIGN(const client::TxnResponse joined, co_await write(Operation::kPut, std::move(join)));
+  is_new_ = joined.succeeded;
+  created_ = Revision(is_new_ ? joined.header.revision : first_kv(joined, 0).create_revision);
 
-void Contender::begin() {
-  parts_.client.cancel_with(is_answered_);
-  call_->on_cancel([weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->on_caller_gone();
-  });
-  stop_hook_ = parts_.stops.add(parts_.context.lanes.here().loop(), [weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->on_stop();
-  });
-  parts_.client.lease_or_new(request_.lease, deadline_ns_, [self = shared_from_this()](Result<LeaseId> lease) {
-    if (self->is_over()) return;
-    lease ? self->contend(*lease) : self->lose(lease.error());
-  });
+  if (is_lock_) {
+    const client::KeyValue owner = first_kv(joined, 1);
+    if (owner.key.empty() || owner.create_revision == created_.value) co_return joined.header;
+  } else if (!is_new_ && first_kv(joined, 0).value != request_.value) {
+    const CreatedTxn proclamation{key_, created_, {put}};
+    CO_TRY_ASSIGN(const client::TxnResponse proclaimed, co_await write(Operation::kPut, proclamation));
+    if (!proclaimed.succeeded) co_return fail(lose_key());
+  }
+  CO_TRY(client_.check_read(prefix_));
+  is_in_line_ = true;
+  CO_TRY(co_await wait_for_older_keys());
+
+  // The key may have gone with its lease meanwhile.
+  CO_TRY(co_await long_wait_(client_.linearizable()));
+  const mvcc::ReadViewRef view = call_.context.node.view();
+  CO_TRY_ASSIGN(const auto own, view->find(key_));
+  if (!own || mvcc::decode_key_value(*own).value_or(mvcc::KeyValue()).create_revision != created_)
+    co_return fail(lose_key());
+  co_return is_lock_ ? to_message(call_.lane.header(*view)) : joined.header;
 }
 
-// The key comes to be, or is there already from an earlier call with the same lease. A lock also asks who is the oldest, to be through at once if
-// nobody else is there.
-void Contender::contend(LeaseId lease) {
-  lease_ = lease;
-  key_ = contender_key(prefix(), lease);
-  const bool is_lock = request_.kind == Kind::kLock;
-  CreatedTxn txn{.key = key_, .created = Revision(0), .success = {put_op(key_, request_.value, lease)}, .failure = {get_op(key_)}};
-  if (is_lock) txn.success.push_back(oldest_op(prefix()));
-  if (is_lock) txn.failure.push_back(oldest_op(prefix()));
-  parts_.client.txn(txn, deadline_ns_, [self = shared_from_this()](Result<TxnAnswer> answer) {
-    self->record(RecordedOperation::Type::kPut, answer);
-    if (!answer) return self->is_over() ? void() : self->lose(answer.error());
-    self->on_contended(*answer);
-  });
+// Older keys can only go, so any view without them is final. Only the youngest of them is watched,
+// so that a deletion wakes one of a thousand contenders.
+rpc::Task<Status> Contender::wait_for_older_keys() {
+  for (;;) {
+    CO_TRY_ASSIGN(const FoundKey youngest,
+                  co_await long_wait_(client_.find_newest(prefix_, created_.prev())));
+    if (youngest.kv.empty()) co_return Status();
+    CO_TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(youngest.kv));
+    has_waited_ = true;
+    Result<std::unique_ptr<watch::LocalWatch>> watch;
+    auto deleted = call_.lane.wait_for([&](auto resume) {
+      watch = call_.lane.hub().watch({.key = kv.key, .start = youngest.revision.next(), .no_put = true},
+                                     [resume = std::move(resume)](auto&) mutable { resume(); });
+    });
+    if (!watch) co_return fail(watch.error());
+    CO_TRY(co_await long_wait_(std::move(deleted)));
+  }
 }
 
-void Contender::on_contended(const TxnAnswer& answer) {
-  mvcc::KeyValue own;
-  if (!answer.succeeded) own = mvcc::decode_key_value(answer.first_kvs.at(0)).value_or(mvcc::KeyValue());
-  created_ = answer.succeeded ? answer.revision : own.create_revision;
-  is_new_ = answer.succeeded;
-  header_ = answer.header;
-  if (is_over()) return answer.succeeded ? take_key_away() : void();
-  if (request_.kind == Kind::kCampaign) return !answer.succeeded && own.value != request_.value ? announce() : wait_for_turn();
-  const mvcc::KeyValue owner = mvcc::decode_key_value(answer.first_kvs.at(1)).value_or(mvcc::KeyValue());
-  owner.key.empty() || owner.create_revision == created_ ? win(header_) : wait_for_turn();
-}
-
-// The candidate was there with another value.
-void Contender::announce() {
-  const CreatedTxn txn{.key = key_, .created = created_, .success = {put_op(key_, request_.value, lease_)}, .failure = {}};
-  parts_.client.txn(
-      txn, deadline_ns_, [self = shared_from_this()](const Result<TxnAnswer>& answer) {
-        self->record(RecordedOperation::Type::kPut, answer);
-        if (self->is_over()) return;
-        if (!answer) return self->give_up(answer.error());
-        answer->succeeded ? self->wait_for_turn() : self->end(unknown("election: not leader"));
-      });
-}
-
-void Contender::wait_for_turn() {
-  if (const Status may = parts_.client.check_read(prefix()); !may) return give_up(may.error());
-  turn_.emplace(parts_.context, parts_.client.account(), prefix(), created_.prev(),
-                [self = shared_from_this()](const Status& status) {
-                  status ? self->on_turn() : self->fail_in_line(status.error());
-                });
-  turn_->wait();
-}
-
-// Its turn has come, but its own key may have gone with its lease while it waited.
-void Contender::on_turn() {
-  parts_.client.when_linearizable([self = shared_from_this()](const Status& barrier) {
-    if (self->is_over()) return;
-    barrier ? self->confirm() : self->fail_in_line(barrier.error());
-  });
-}
-
-// As etcd has it: a candidate stays one, and whoever wants a lock begins anew.
-void Contender::fail_in_line(const Error& error) { request_.kind == Kind::kLock ? give_up(error) : lose(error); }
-
-void Contender::confirm() {
-  const mvcc::ReadViewRef view = parts_.context.node.view();
-  const auto own = view->find(key_);
-  if (!own) return lose(own.error());
-  const bool is_there = *own && mvcc::decode_key_value(**own).value_or(mvcc::KeyValue()).create_revision == created_;
-  if (request_.kind == Kind::kLock)
-    return is_there ? win(header_at(parts_.context, view->revision(), view->term()))
-                    : end(unknown("mutex: session is expired"));
-  is_there ? win(header_) : end(unknown("election: not leader"));
-}
-
-void Contender::win(std::string_view header) {
-  parts_.stops.remove(stop_hook_);
-  rpc::UnaryCall call = *std::exchange(call_, std::nullopt);
-  base::Rope response = request_.kind == Kind::kLock
-                            ? encode_lock(header, key_)
-                            : encode_campaign(header, {.name = request_.name, .key = key_, .revision = created_, .lease = lease_});
-  parts_.replies.answer(std::move(call), RequestType::kOther, std::move(response));
-}
-
-// The key goes first: who is told, and asks again with the same lease, must not find it there and lose it later.
-void Contender::give_up(const Error& error) {
-  take_key_away([self = shared_from_this(), error](const Result<TxnAnswer>&) {
-    if (!self->is_over()) self->lose(error);
-  });
-}
-
-void Contender::end(rpc::GrpcStatus status) {
-  parts_.stops.remove(stop_hook_);
-  turn_.reset();
-  is_answered_ = true;
-  rpc::UnaryCall call = *std::exchange(call_, std::nullopt);
-  parts_.replies.refuse(std::move(call), std::move(status));
-}
-
-void Contender::on_caller_gone() {
-  if (is_over()) return;
-  const auto keep = shared_from_this();  // the wait holds it
-  if (is_new_ || (turn_ && turn_->has_waited())) take_key_away();
-  lose(Error{Errc::kCanceled});
-}
-
-// The key stays: the caller will try again with the same lease.
-void Contender::on_stop() {
-  if (is_over()) return;
-  const auto keep = shared_from_this();
-  lose(Error{Errc::kStopped});
-}
-
-void Contender::take_key_away(LocalClient::TxnCallback done) {
-  parts_.client.undo(
-      {.key = key_, .created = created_, .success = {delete_op(key_)}, .failure = {}},
-      [self = shared_from_this(), done = std::move(done)](Result<TxnAnswer> answer) mutable {
-        self->record(RecordedOperation::Type::kDelete, answer);
-        done(std::move(answer));
-      });
-}
-
-void Contender::record(RecordedOperation::Type type, const Result<TxnAnswer>& answer) const {
-  RequestRecord step = author_;
-  step.operations = {{.type = type, .key = std::string(recorded_part(key_)), .lease = lease_}};
+// The request log gets a record for each write, since the call itself may last for hours.
+rpc::Task<Result<client::TxnResponse>> Contender::write(Operation type,
+                                                        CreatedTxn txn) {
+  using enum LocalClient::Purpose;
+  if (type == Operation::kPut && call_.is_cancelled()) co_return fail(Errc::kCanceled);
+  auto answer = co_await client_.txn(std::move(txn), type == Operation::kPut ? kStep : kUndo);
+  const rpc::CallInfo& info = call_.info();
+  RequestRecord step{.client = info.client().name,
+                     .host = info.client().host,
+                     .port = info.client_port(),
+                     .method = info.method->name};
+  step.operations = {{.type = type, .key = std::string(recorded_part(key_)), .lease = request_.lease}};
   if (!answer) {
     using enum rpc::GrpcCode;
     step.status = to_status(answer.error());
     const rpc::GrpcCode code = step.status.code;
-    step.is_outcome_unknown =
-        code == kUnavailable || code == kDeadlineExceeded || code == kCanceled;
+    step.is_outcome_unknown = code == kUnavailable || code == kDeadlineExceeded || code == kCanceled;
   } else if (answer->succeeded) {
-    step.revision = answer->revision;
-    if (type == RecordedOperation::Type::kDelete) step.deleted.add(key_);
+    step.revision = Revision(answer->header.revision);
+    if (type == Operation::kDelete) step.deleted.add(key_);
   }
-  if (step.is_outcome_unknown || step.revision != Revision(0))
-    parts_.replies.recorder().note_step(std::move(step));
+  if (step.is_outcome_unknown || step.revision != Revision(0)) recorder_.note_step(std::move(step));
+  co_return answer;
+}
+
+Error Contender::lose_key() {
+  created_ = Revision(0);
+  return {Errc::kInvalid, is_lock_ ? "mutex: session is expired" : kNotElected};
+}
+
+// As in etcd, a candidate that fails while it waits stays a candidate.
+bool Contender::deletes_key_after(const Error& error) const {
+  if (created_ == Revision(0) || error.code == Errc::kStopped) return false;
+  return call_.is_cancelled() ? is_new_ || has_waited_ : is_lock_ || !is_in_line_;
 }
 
 }  // namespace etcd::api

@@ -5,17 +5,18 @@
 
 #include "api/concurrency/messages.h"
 #include "api/errors.h"
+#include "api/messages.h"
 
 namespace etcd::api {
 
-LeaderObserver::LeaderObserver(LocalClient client, Context& context, ReadPermits& permits,
+LeaderObserver::LeaderObserver(Context& context, Callers& callers, ReadPermits& permits,
                                std::string prefix, rpc::StreamCall call)
-    : client_(std::move(client)),
-      context_(context),
+    : context_(context),
       permits_(permits),
       prefix_(std::move(prefix)),
-      prefix_end_(prefix_end(prefix_)),
-      call_(std::move(call)) {}
+      prefix_end_(client::end_of_prefix(prefix_)),
+      call_(std::move(call)),
+      client_(context, callers, call_.info()) {}
 
 void LeaderObserver::start(OpenStreams::Place place) {
   call_.set_events({.on_writable =
@@ -23,18 +24,26 @@ void LeaderObserver::start(OpenStreams::Place place) {
                           if (std::exchange(self->client_is_slow_, false)) self->look();
                         },
                     .on_cancel = [place = std::move(place)] {}});
-  client_.when_linearizable([self = shared_from_this()](const Status& barrier) {
-    barrier ? self->look() : self->end({});  // etcd ends the stream without an error
-  });
+  look();
 }
 
-void LeaderObserver::look() {
+rpc::Task<> LeaderObserver::look([[maybe_unused]] std::shared_ptr<LeaderObserver> keep) {
   watch_.reset();
-  FoundCallback done = [self = shared_from_this()](const Result<FoundKey>& oldest) {
-    self->on_looked(oldest);
-  };
-  if (!permit_) return client_.find_oldest(prefix_, std::move(done));
-  find_oldest(context_, client_.account(), prefix_, std::move(done));
+  Result<FoundKey> oldest;
+  if (permit_) {
+    oldest = co_await client_.find_oldest(prefix_);
+  } else {
+    const Status barrier = co_await client_.linearizable();
+    if (!barrier) co_return end({});  // etcd ends the stream without an error.
+    oldest = co_await client_.find_leader(prefix_);
+  }
+  if (!oldest) co_return end(client_status(oldest.error()));
+  if (!permit_) take_permit();
+  if (!permit_->holds()) co_return end_for_lost_permit();
+  term_ = oldest->term;
+  if (oldest->kv.empty()) co_return await_leader(oldest->revision);
+  const auto leader = mvcc::decode_key_value(oldest->kv);
+  leader ? follow(*leader, oldest->revision) : end(client_status(leader.error()));
 }
 
 void LeaderObserver::take_permit() {
@@ -49,16 +58,6 @@ void LeaderObserver::take_permit() {
 // After this status, as after a restart, the client calls again and gets etcd's refusal.
 void LeaderObserver::end_for_lost_permit() {
   end(to_status(Error{Errc::kStopped}));
-}
-
-void LeaderObserver::on_looked(const Result<FoundKey>& oldest) {
-  if (!oldest) return end(client_status(oldest.error()));
-  if (!permit_) take_permit();
-  if (!permit_->holds()) return end_for_lost_permit();
-  term_ = oldest->term;
-  if (oldest->kv.empty()) return await_leader(oldest->revision);
-  const auto leader = mvcc::decode_key_value(oldest->kv);
-  leader ? follow(*leader, oldest->revision) : end(client_status(leader.error()));
 }
 
 // Who was slow mostly finds what it was told last.
@@ -97,9 +96,9 @@ void LeaderObserver::on_candidate_update(const watch::LocalUpdate& update) {
 void LeaderObserver::tell(Revision revision, const mvcc::KeyValue& leader) {
   told_key_ = leader.key;
   told_ = leader.mod_revision;
-  client_is_slow_ =
-      !call_.send(encode_leader(header_at(context_, revision, term_), mvcc::encode(leader))) &&
-      call_.queued_bytes() > 0;
+  const auto header = to_message(context_.lanes.here().header(revision, term_));
+  const std::string response = base::to_proto(ConcurrencyResponse{header, mvcc::encode(leader)});
+  client_is_slow_ = !call_.send(base::Rope(response)) && call_.queued_bytes() > 0;
 }
 
 void LeaderObserver::watch(const watch::WatchRequest& request, void (LeaderObserver::*on_update)(const watch::LocalUpdate&)) {

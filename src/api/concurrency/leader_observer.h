@@ -19,7 +19,7 @@ namespace etcd::api {
 
 class LeaderObserver : public std::enable_shared_from_this<LeaderObserver> {
  public:
-  LeaderObserver(LocalClient client, Context& context, ReadPermits& permits, std::string prefix,
+  LeaderObserver(Context& context, Callers& callers, ReadPermits& permits, std::string prefix,
                  rpc::StreamCall call);
 
   // On the call's loop, from its handler. `place`: the call's.
@@ -27,8 +27,8 @@ class LeaderObserver : public std::enable_shared_from_this<LeaderObserver> {
 
  private:
   // Tells who leads now, and watches that key; without a leader watches for one.
-  void look();
-  void on_looked(const Result<FoundKey>& oldest);
+  void look() { context_.lanes.here().tasks.start(look(shared_from_this())); }
+  rpc::Task<> look(std::shared_ptr<LeaderObserver> keep);
   void take_permit();
   void end_for_lost_permit();
   void follow(const mvcc::KeyValue& leader, Revision revision);
@@ -39,12 +39,12 @@ class LeaderObserver : public std::enable_shared_from_this<LeaderObserver> {
   void watch(const watch::WatchRequest& request, void (LeaderObserver::*on_update)(const watch::LocalUpdate&));
   void end(rpc::GrpcStatus status);
 
-  const LocalClient client_;
   Context& context_;
   ReadPermits& permits_;
   const std::string prefix_;
   const std::string prefix_end_;
   rpc::StreamCall call_;
+  const LocalClient client_;
   // The first look checks the caller's token. The permit covers all that follows.
   std::optional<ReadPermit> permit_;
   Term term_;                    // The term of the state in which the leader was last seen.

@@ -1,98 +1,78 @@
-// LocalClient: what the Lock and Election services ask of their own server, as a client would: transactions, leases, and the wait for keys to go.
+// LocalClient: the requests that the Lock and Election services make to their own member. Each
+// passes the checks of a client's request, and is made on behalf of the service's caller.
 //
-// On the loops; each callback runs once, on the loop it was asked on, or within the call. A request passes the checks that a client's passes, and is made
-// on behalf of whoever has called the service.
+// Owner: the call's task, on its loop.
 #pragma once
 
-#include <atomic>
-#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 
-#include "api/auth/callers.h"
+#include "api/call.h"
 #include "api/concurrency/txn.h"
-#include "api/context.h"
 #include "api/quota/key_rules.h"
-#include "base/unique_function.h"
 
 namespace etcd::api {
 
-// A key that was looked for.
 struct FoundKey {
-  std::string kv;     // encoded; empty: there is none
-  Revision revision;  // of the state that was looked at
-  Term term;          // The term of that state.
+  std::string kv;     // It is encoded, or empty if there is no such key.
+  Revision revision;  // This and the term are those of the view that was searched.
+  Term term;
 };
-using FoundCallback = base::UniqueFunction<void(Result<FoundKey>)>;
 
 class LocalClient {
  public:
-  // `context` and `callers` must outlive it.
+  // All must outlive it.
   LocalClient(Context& context, Callers& callers, const rpc::CallInfo& call)
       : context_(context),
+        lane_(context.lanes.here()),
         callers_(callers),
         caller_(callers.caller(call)),
-        account_(call.origin.account) {}
+        call_(call) {}
+  explicit LocalClient(const Call& call) : LocalClient(call.context, call.callers, call.info()) {}
 
-  const std::shared_ptr<rpc::Account>& account() const { return account_; }
+  // The writes from here on fill in the call's progress.
+  void report_to(const Call& call) { progress_ = &call.progress(); }
 
-  // Its writes fill in the call's progress, so their callbacks must keep the call alive.
-  void report_to(const rpc::UnaryCall& call) {
-    progress_ = &call.progress();
-    is_canceled_ = call.info().origin.is_canceled;
-  }
-  // Once the flag is set, a lost write is not repeated. The writes' callbacks must keep it alive.
-  void cancel_with(const std::atomic<bool>& flag) { is_canceled_ = &flag; }
+  // A write that takes back an earlier one passes the client's queue. Applied late, it could delete
+  // a key that the caller's next attempt has taken over. No outage, deadline or cancellation stops
+  // it, since the key would stay and hold the lock.
+  enum class Purpose : std::uint8_t { kStep, kUndo };
+  rpc::Task<Result<client::TxnResponse>> txn(CreatedTxn txn, Purpose purpose = Purpose::kStep) const;
+  rpc::Task<Result<client::ResponseHeader>> erase(std::string_view key) const;
+  // Returns `lease`. If that is 0, it grants one for a minute.
+  rpc::Task<Result<LeaseId>> lease_or_new(LeaseId lease) const;
 
-  using TxnCallback = base::UniqueFunction<void(Result<TxnAnswer>)>;
-  // `deadline_ns` as in node::Proposal.
-  void txn(const CreatedTxn& txn, std::int64_t deadline_ns, TxnCallback done) const;
-  // As txn(), for one that takes back an earlier write of the call. It passes the client's queue:
-  // applied late, it could delete a key that the caller's next attempt has taken over. No outage
-  // refuses it, since the key would stay and hold the lock.
-  void undo(const CreatedTxn& txn, TxnCallback done) const;
-  // Calls back with the encoded header of the response.
-  void erase(std::string_view key, std::int64_t deadline_ns, base::UniqueFunction<void(Result<std::string>)> done) const;
-  // `lease`, or if that is 0 a new one that lives for a minute unless somebody renews it.
-  void lease_or_new(LeaseId lease, std::int64_t deadline_ns, base::UniqueFunction<void(Result<LeaseId>)> done) const;
-  // Whether the caller may read all keys under `prefix`.
+  // Ends once the newest view is linearizable as of this call.
+  rpc::Wait<> linearizable() const;
   Status check_read(std::string_view prefix) const;
-  // Of the keys under `prefix` the one that was created first, if the caller may read them all.
-  void find_oldest(const std::string& prefix, FoundCallback done) const;
-  // Calls back once the newest view is linearizable as of the call; at once where it is already.
-  void when_linearizable(Lane::AfterBarrier done) const;
+  // These check no permission. The second ignores keys that were created after `limit`.
+  rpc::Wait<FoundKey> find_oldest(const std::string& prefix) const;
+  rpc::Wait<FoundKey> find_newest(const std::string& prefix, Revision limit) const;
+  // Finds the oldest key, if the caller may read all keys under `prefix`.
+  rpc::Task<Result<FoundKey>> find_leader(const std::string& prefix) const;
 
  private:
   struct Costs {
-    std::int64_t quota = 0;  // See apply/check.h.
-    std::optional<std::int64_t> window =
-        {};  // See write_cost.h. Without it, the write never waits.
+    std::int64_t quota = 0;   // See apply/check.h.
+    std::int64_t window = 0;  // See write_cost.h.
     KeyWrites writes = {};
   };
-  enum class Queueing : std::uint8_t { kInOrder, kNone };
 
-  void propose_txn(const CreatedTxn& txn, std::int64_t deadline_ns, Queueing queueing,
-                   TxnCallback done) const;
-  void propose(node::Proposal proposal, const Costs& costs) const;
+  rpc::Task<Result<base::Rope>> propose(node::RequestKind kind, base::SharedBytes request,
+                                        Costs costs, Purpose purpose = Purpose::kStep) const;
+  rpc::Wait<FoundKey> find(const std::string& prefix, mvcc::SortOrder order, Revision limit) const;
 
   Context& context_;
+  Lane& lane_;
   Callers& callers_;
   Caller caller_;
+  const rpc::CallInfo& call_;
   base::RequestProgress* progress_ = nullptr;
-  std::shared_ptr<rpc::Account> account_;
-  const std::atomic<bool>* is_canceled_ = nullptr;
 };
 
-// Finds the key under `prefix` that was created first. It checks no permission.
-void find_oldest(Context& context, std::shared_ptr<rpc::Account> account, const std::string& prefix,
-                 FoundCallback done);
-// Of the keys under `prefix` that were created up to `limit`, the one that was created last.
-void find_newest(Context& context, std::shared_ptr<rpc::Account> account, const std::string& prefix,
-                 Revision limit, FoundCallback done);
-// As the client library that these services are made of in etcd hands errors on: the text stays, the code is lost.
+// etcd builds these services on a client inside the server, which keeps the text of an error, but
+// loses its code. The call is not sent away, because an earlier step may have had an effect.
 rpc::GrpcStatus client_status(const Error& error);
-// An encoded ResponseHeader.
-std::string header_at(Context& context, Revision revision, Term term);
 
 }  // namespace etcd::api

@@ -1,40 +1,33 @@
 #include "api/concurrency/lock_service.h"
 
-#include <utility>
-
-#include "api/concurrency/messages.h"
-#include "api/errors.h"
+#include "api/concurrency/contender.h"
 
 namespace etcd::api {
 
-void LockService::register_methods(Methods& methods) {
-  methods.add("v3lockpb.Lock", "Lock", Rule::kByLog, [this](rpc::UnaryCall call) { lock(std::move(call)); });
-  methods.add("v3lockpb.Lock", "Unlock", Rule::kByLog, [this](rpc::UnaryCall call) { unlock(std::move(call)); });
+namespace {
+
+rpc::Task<Reply> lock(Recorder& recorder, Call& call) {
+  CO_TRY_ASSIGN(const auto request, call.decode<LockRequest>());
+  CO_TRY(call.admit(Needs::kLog));
+  Contender contender(call, recorder, Contender::Kind::kLock, {request, {}});
+  co_return co_await contender.run();
 }
 
-void LockService::lock(rpc::UnaryCall call) {
-  const auto request = decode_lock(call.request().view());
-  if (!request) return replies_.refuse(std::move(call), malformed_request(request.error()));
-  const Status admitted = gate_.admit_unary(call.info(), ForLearner::kRefused, Needs::kLog);
-  if (!admitted) return replies_.refuse(std::move(call), admitted.error());
-  Contender::Request contender{.kind = Contender::Kind::kLock, .name = std::string(request->name), .lease = request->lease, .value = {}};
-  const Contender::Parts parts{client_for(call), context_, replies_, stops_};
-  Contender::start(parts, std::move(contender), std::move(call));
-}
-
-void LockService::unlock(rpc::UnaryCall call) {
-  const auto key = decode_unlock(call.request().view());
-  if (!key) return replies_.refuse(std::move(call), malformed_request(key.error()));
-  const Status admitted = gate_.admit_unary(call.info(), ForLearner::kRefused, Needs::kLog);
-  if (!admitted) return replies_.refuse(std::move(call), admitted.error());
-  const std::string copy(*key);
-  const std::int64_t deadline_ns = call.info().deadline_ns;
-  LocalClient client = client_for(call);
+rpc::Task<Reply> unlock(Call& call) {
+  CO_TRY_ASSIGN(const auto key, call.decode<NameRequest>());
+  CO_TRY(call.admit(Needs::kLog));
+  LocalClient client(call);
   client.report_to(call);
-  client.erase(copy, deadline_ns, [this, call = std::move(call)](Result<std::string> header) mutable {
-    if (!header) return replies_.refuse(std::move(call), client_status(header.error()));
-    replies_.answer(std::move(call), RequestType::kOther, encode_only_header(*header));
-  });
+  const auto header = co_await client.erase(key.name);
+  if (!header) co_return client_status(header.error());
+  co_return Reply::with(ConcurrencyResponse{*header});
+}
+
+}  // namespace
+
+void register_lock_service(Methods& methods, Recorder& recorder) {
+  methods.add("v3lockpb.Lock", "Lock", Rule::kByLog, std::bind_front(lock, std::ref(recorder)));
+  methods.add("v3lockpb.Lock", "Unlock", Rule::kByLog, unlock);
 }
 
 }  // namespace etcd::api

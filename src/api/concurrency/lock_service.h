@@ -1,38 +1,12 @@
-// LockService: v3lockpb.Lock. A lock is the oldest key under its name; each contender's is "name/<lease in hex>".
-//
-// etcd makes it of a client of its own inside the server; here it stands on the same proposals, views and watches as the other services. Who may be
-// waiting when the server stops is told so. On the loops.
+// v3lockpb.Lock. The oldest key under a name holds the lock: see contender.h.
 #pragma once
 
-#include "api/concurrency/contender.h"
-#include "api/concurrency/local_client.h"
-#include "api/concurrency/stop_hooks.h"
-#include "api/gate.h"
-#include "rpc/service.h"
+#include "api/methods.h"
+#include "api/requests/recorder.h"
 
 namespace etcd::api {
 
-class LockService {
- public:
-  // All must outlive it.
-  LockService(Context& context, Gate& gate, Callers& callers, const Replies& replies)
-      : context_(context), gate_(gate), callers_(callers), replies_(replies) {}
-
-  void register_methods(Methods& methods);
-  // Ends those that wait; any thread.
-  void stop() { stops_.stop(); }
-
-  void lock(rpc::UnaryCall call);
-  void unlock(rpc::UnaryCall call);
-
- private:
-  LocalClient client_for(const rpc::UnaryCall& call) { return {context_, callers_, call.info()}; }
-
-  Context& context_;
-  Gate& gate_;
-  Callers& callers_;
-  const Replies& replies_;
-  StopHooks stops_;
-};
+// `recorder` must outlive the calls.
+void register_lock_service(Methods& methods, Recorder& recorder);
 
 }  // namespace etcd::api

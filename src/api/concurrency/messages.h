@@ -1,52 +1,68 @@
-// The messages of the Lock and Election services, by hand as those of api/messages.h. Headers and key-values go through as the bytes they are.
+// The messages of the Lock and Election services. Their views point into the encoded bytes.
 #pragma once
 
 #include <optional>
-#include <string>
 #include <string_view>
 
-#include "base/bytes.h"
 #include "base/ids.h"
-#include "base/result.h"
+#include "client/fields.h"
 
 namespace etcd::api {
 
-// Requests; views into the bytes they were decoded from. kInvalid for what is not protobuf.
 struct LockRequest {
   std::string_view name;
   LeaseId lease;
 };
-Result<LockRequest> decode_lock(std::string_view bytes);
-// The key.
-Result<std::string_view> decode_unlock(std::string_view bytes);
-
+struct CampaignRequest : LockRequest {
+  std::string_view value;
+};
+// An UnlockRequest with its key, or a LeaderRequest with the election's name.
+struct NameRequest {
+  std::string_view name;
+};
 struct LeaderKey {
   std::string_view name;
   std::string_view key;
   Revision revision;
   LeaseId lease;
 };
-struct CampaignRequest {
-  std::string_view name;
-  LeaseId lease;
-  std::string_view value;
-};
-Result<CampaignRequest> decode_campaign(std::string_view bytes);
-struct ProclaimRequest {
+struct ResignRequest {
   std::optional<LeaderKey> leader;
+};
+struct ProclaimRequest : ResignRequest {
   std::string_view value;
 };
-Result<ProclaimRequest> decode_proclaim(std::string_view bytes);
-// The election's name. Also of an Observe.
-Result<std::string_view> decode_leader(std::string_view bytes);
-Result<std::optional<LeaderKey>> decode_resign(std::string_view bytes);
+// The body is the key of a lock, an encoded LeaderKey, an encoded KeyValue, or empty.
+struct ConcurrencyResponse {
+  client::ResponseHeader header;
+  std::string_view body = {};
+};
 
-// Responses. `header`: an encoded ResponseHeader.
-base::Rope encode_lock(std::string_view header, std::string_view key);
-// UnlockResponse, ProclaimResponse, ResignResponse: nothing but a header.
-base::Rope encode_only_header(std::string_view header);
-base::Rope encode_campaign(std::string_view header, const LeaderKey& leader);
-// `kv`: an encoded KeyValue.
-base::Rope encode_leader(std::string_view header, std::string_view kv);
+template <base::Is<LockRequest, CampaignRequest> M>
+void each_field(M& m, auto&& visit) {
+  visit.bytes(1, "name", m.name);
+  visit(2, "lease", m.lease);
+  if constexpr (base::Is<M, CampaignRequest>) visit.bytes(3, "value", m.value);
+}
+
+void each_field(base::Is<NameRequest> auto& m, auto&& visit) { visit.bytes(1, "name", m.name); }
+
+void each_field(base::Is<LeaderKey> auto& m, auto&& visit) {
+  visit.bytes(1, "name", m.name);
+  visit.bytes(2, "key", m.key);
+  visit(3, "rev", m.revision);
+  visit(4, "lease", m.lease);
+}
+
+template <base::Is<ResignRequest, ProclaimRequest> M>
+void each_field(M& m, auto&& visit) {
+  visit(1, "leader", m.leader);
+  if constexpr (base::Is<M, ProclaimRequest>) visit.bytes(2, "value", m.value);
+}
+
+void each_field(base::Is<ConcurrencyResponse> auto& m, auto&& visit) {
+  visit(1, "header", m.header);
+  visit.bytes(2, "body", m.body);
+}
 
 }  // namespace etcd::api

@@ -149,7 +149,7 @@ void PrefixQuotas::admit(ClaimPtr claim, node::Proposal&& proposal, Propose&& pr
   if (!claim->may_change_quotas || !lane.users().enabled() || node_.view_is_linearizable())
     return take_windows(std::move(claim));
   const node::Requester requester = claim->proposal.requester;
-  lane.read_barrier(requester, [this, claim = std::move(claim)](const Status& barrier) mutable {
+  lane.after_read_barrier(requester, [this, claim = std::move(claim)](const Status& barrier) mutable {
     barrier ? resume(std::move(claim)) : claim->proposal.done(fail(barrier.error()));
   });
 }
@@ -234,7 +234,7 @@ void PrefixQuotas::pass_on(ClaimPtr claim) {
     if (may_still_be_applied(response)) {
       Lane& lane = claim->lane;
       lane.loop().post([&lane, kept = std::move(claim)]() mutable {
-        lane.read_barrier(node::Requester::kWaitingClient,
+        lane.after_read_barrier(node::Requester::kWaitingClient,
                           [kept = std::move(kept)](const Status&) {});
       });
     }

@@ -15,11 +15,10 @@ namespace etcd::api {
 namespace {
 
 constexpr int kTriesOfGoClient = 100;
-// A hold takes at most this part of a call's remaining time, and this multiple of the call's age.
+// A hold takes at most this part of a call's remaining time.
 constexpr int kPartsOfDeadline = 10;
-constexpr int kHoldPerAge = 4;
-// Without a quorum, other members may hold so many tries of a call before it comes back.
-constexpr int kHoldsElsewhere = 15;
+// Without a quorum, other members may hold a call for this long before it comes back.
+constexpr std::chrono::minutes kMaxHoldsElsewhere(2);
 constexpr std::chrono::milliseconds kHeldPollInterval(20);
 // All tries of a call have one deadline, but for the time on the wire. Calls with equal requests
 // whose deadlines are so close count as one.
@@ -42,6 +41,12 @@ std::uint64_t key_of_try(const rpc::CallInfo& call, std::string_view request, no
   return (client + call.method->index) * 31 + hash(request) + static_cast<std::uint64_t>(step);
 }
 
+// A deadline identifies a call until it has passed. Without one, any equal request until
+// `gap_ends` counts as a retry.
+std::chrono::nanoseconds expiry_of(const rpc::CallInfo& call, std::chrono::nanoseconds gap_ends) {
+  return call.deadline_ns == rpc::kNoDeadline ? gap_ends : std::chrono::nanoseconds(call.deadline_ns);
+}
+
 // Go's KeepAliveOnce fails with EOF if its stream ends before it has sent the request. Otherwise it
 // retries without a limit, which suits only a call with a deadline.
 void finish_stream(rpc::StreamCall& call, rpc::GrpcStatus status) {
@@ -57,57 +62,55 @@ void finish_stream(rpc::StreamCall& call, rpc::GrpcStatus status) {
 
 }  // namespace
 
-Redirector::Redirector(Context& context, Finish finish)
-    : context_(context),
-      finish_(std::move(finish)),
-      election_timeout_(context.options.election_timeout_ns),
-      request_timeout_(context.options.request_timeout_ns),
-      retries_({.return_time = return_time_,
-                .long_hold = max_hold_,
-                .memory = kHoldsElsewhere * max_hold_}) {
-  for (const auto& lane : context.lanes.all())
-    held_[lane.get()].timer.set_callback([this, &lane = *lane] { release(lane); });
-}
-
-// A call that comes from the node's threads has waited there, and needs no hold.
-void Redirector::send_away(rpc::UnaryCall call, const Error& reason) {
-  Lane* const lane = context_.lanes.find_here();
-  const node::Outage outage = (lane != nullptr ? lane->status() : context_.node.status()).outage;
+// The held calls of a loop wake up together.
+rpc::Task<std::optional<rpc::GrpcStatus>> Redirector::send_away(const rpc::UnaryCall& call,
+                                                                Error reason) {
+  Lane& lane = context_.lanes.here();
+  const node::Outage outage = lane.status().outage;
   Verdict verdict = judge(call, reason, outage);
   verdict.status.asks_to_reconnect &= may_ask_to_reconnect(outage);
-  if (lane == nullptr || verdict.hold == Duration() || is_stopped_)
-    return finish(std::move(call), std::move(verdict.status));
-  hold(*lane, {std::move(call), std::move(verdict.status), now() + verdict.hold});
+  for (const Duration until = now() + verdict.hold; now() < until;) {
+    co_await lane.sleep_for(kHeldPollInterval - Duration(lane.loop().now_ns()) % kHeldPollInterval);
+    if (call.is_cancelled() || is_stopped_) break;
+    if (!obstacle_to(Needs::kLog, lane.status()) && !obstacle_to(Needs::kLeader, lane.status()))
+      co_return std::nullopt;
+  }
+  context_.metrics.calls_sent_away.add();
+  co_return std::move(verdict.status);
 }
 
 Redirector::Verdict Redirector::judge(const rpc::UnaryCall& call, const Error& reason,
                                       node::Outage outage) {
   const rpc::CallInfo& info = call.info();
+  const std::string_view request = call.request().view();
   rpc::GrpcStatus status = status_that_moves(kind_of_client(info.metadata), text_of(reason));
   const node::Requester requester = requester_of(info);
-  if (requester == node::Requester::kMovingClient)
-    return judge_one_of_many_tries(call, std::move(status), outage);
-  if (requester == node::Requester::kOnceMovingClient &&
-      !retries_.was_refused(key_of_try(info, call.request().view(), outage), now()))
+  if (requester == node::Requester::kMovingClient) {
+    return retries_.count(key_of_try(info, request, outage), now(), [&](Retries::Tries& tries) {
+      return judge_one_of_many_tries(call, std::move(status), outage, tries);
+    });
+  }
+  if (requester == node::Requester::kOnceMovingClient && !is_retry(info, request, outage))
     return {std::move(status)};
   status.refuses_stream = false;
   status.asks_to_reconnect = true;
   return {std::move(status), node::will_last(outage) ? Duration() : request_timeout_};
 }
 
+// Two calls with one key are common, so the first two tries are never held. A hold is no longer
+// than the call's age, so a call loses little time here if an election ends elsewhere.
 Redirector::Verdict Redirector::judge_one_of_many_tries(const rpc::UnaryCall& call,
-                                                        rpc::GrpcStatus status,
-                                                        node::Outage outage) {
+                                                        rpc::GrpcStatus status, node::Outage outage,
+                                                        Retries::Tries& tries) const {
   const rpc::CallInfo& info = call.info();
   const bool lacks_leader = outage == node::Outage::kNoLeader;
   // etcd's member that is behind lets reads wait, and times out writes.
   const bool outlasts_outage = lacks_leader ? is_retried_without_leader(call)
                                             : is_repeatable(info) || is_unrepeated_read(call);
-  const Duration max_gap =
-      lacks_leader && outlasts_outage ? kHoldsElsewhere * max_hold_ : return_time_;
-  const std::uint64_t key = key_of_try(info, call.request().view(), outage);
-  const Duration age = retries_.age_of(key, max_gap, now());
-  if (age <= kDeadlineStep) return {std::move(status)};
+  const Duration gap = lacks_leader && outlasts_outage ? kMaxHoldsElsewhere : max_round_trips_;
+  const Duration age = now() - tries.first_at;
+  tries.expires_at = expiry_of(info, now() + gap);
+  if (tries.count <= 2 || age <= kDeadlineStep) return {std::move(status)};
   if (lacks_leader && !outlasts_outage && age >= election_timeout_)
     return {timeout_without_leader(call), request_timeout_};
   status.asks_to_reconnect = true;
@@ -116,13 +119,24 @@ Redirector::Verdict Redirector::judge_one_of_many_tries(const rpc::UnaryCall& ca
   if (outlasts_outage) {
     const Duration part = Duration(info.deadline_ns - info.started_ns) / kPartsOfDeadline;
     const Duration limit = node::will_last(outage) ? election_timeout_ : max_hold_;
-    hold = std::max(hold, std::min({part, kHoldPerAge * age, limit}));
+    hold = std::max(hold, std::min({part, age, limit}));
   }
-  retries_.note_hold(key, hold, now());
+  tries.expires_at = expiry_of(info, now() + hold + gap);
   // A proxy passes etcd's answer on to its clients, which may not want to wait any longer.
   if (lacks_leader && age + hold >= request_timeout_ && is_repeatable(info))
     status = timeout_without_leader(call);
   return {std::move(status), hold};
+}
+
+// gRPC's own retry follows at once. Go's KeepAlive reopens its stream after just over half a
+// second, and should then move again. So a slower client is recognized only at its third try.
+bool Redirector::is_retry(const rpc::CallInfo& call, std::string_view request, node::Outage outage) {
+  const Duration at_once = election_timeout_ / 2;
+  const bool has_many_tries = requester_of(call) == node::Requester::kMovingClient;
+  return retries_.count(key_of_try(call, request, outage), now(), [&](Retries::Tries& tries) {
+    tries.expires_at = has_many_tries ? expiry_of(call, now() + max_round_trips_) : tries.first_at + at_once;
+    return tries.count > 2 || (tries.count == 2 && now() - tries.first_at <= at_once);
+  });
 }
 
 // gRPC retries a refused stream on the next connection without a new login. The client's own retry
@@ -131,8 +145,8 @@ bool Redirector::sends_away(rpc::StreamCall& call, const Error& reason, std::str
   const node::Outage outage = context_.lanes.here().status().outage;
   const node::Requester requester = requester_of(call.info());
   if (!leaves_at_obstacle(requester, outage)) return false;
-  const bool is_first_try = requester != node::Requester::kWaitingClient &&
-                            !retries_.was_refused(key_of_try(call.info(), request, outage), now());
+  const bool is_first_try =
+      requester != node::Requester::kWaitingClient && !is_retry(call.info(), request, outage);
   if (!is_first_try && !node::will_last(outage)) return false;
   rpc::GrpcStatus status = to_status(reason);
   status.refuses_stream = is_first_try || requester == node::Requester::kOnceMovingClient;
@@ -147,7 +161,7 @@ bool Redirector::sends_away(rpc::StreamCall& call, const Error& reason, std::str
 
 bool Redirector::has_come_back(const rpc::CallInfo& call, std::string_view request) {
   const node::Outage outage = context_.lanes.here().status().outage;
-  return !node::will_last(outage) && retries_.was_refused(key_of_try(call, request, outage), now());
+  return !node::will_last(outage) && is_retry(call, request, outage);
 }
 
 // Only an outage that will last answers a retry differently from a first try.
@@ -157,35 +171,6 @@ void Redirector::send_away(rpc::StreamCall& call, const Error& reason) {
   status.refuses_stream = true;
   context_.metrics.calls_sent_away.add();
   call.finish(std::move(status));
-}
-
-void Redirector::hold(Lane& lane, Held held) {
-  HeldCalls& of_lane = held_.at(&lane);
-  of_lane.calls.push_back(std::move(held));
-  if (of_lane.timer.started()) return;
-  rpc::Loop& loop = lane.loop();
-  loop.timers().start(of_lane.timer, loop.now_ns() + Duration(kHeldPollInterval).count());
-}
-
-void Redirector::release(Lane& lane) {
-  const bool has_recovered =
-      !obstacle_to(Needs::kLog, lane.status()) && !obstacle_to(Needs::kLeader, lane.status());
-  for (Held& held : std::exchange(held_.at(&lane).calls, {})) {
-    const bool is_over = held.call.is_cancelled() || is_stopped_;
-    if (has_recovered && !is_over) {
-      const auto& handler = std::get<rpc::UnaryHandler>(held.call.info().method->handler);
-      handler(std::move(held.call));
-    } else if (is_over || Duration(lane.loop().now_ns()) >= held.until) {
-      finish(std::move(held.call), std::move(held.status));
-    } else {
-      hold(lane, std::move(held));
-    }
-  }
-}
-
-void Redirector::finish(rpc::UnaryCall call, rpc::GrpcStatus status) const {
-  context_.metrics.calls_sent_away.add();
-  finish_(std::move(call), std::move(status));
 }
 
 }  // namespace etcd::api

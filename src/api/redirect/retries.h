@@ -1,11 +1,9 @@
-// Retries: recognizes calls that come back after they were sent away. Their clients have probably
-// no other member to go to.
+// Retries: counts the tries of the calls that were sent away.
 //
 // A call's key is a hash of its client, method, request and deadline. Different calls may have one
 // key, so the results may only decide whether a call waits as it would in etcd.
 //
-// Any thread. Pure. It keeps at most 2 * kMaxKeys keys, each for at least `memory` unless so many
-// others follow.
+// Any thread. Pure. It forgets a key when that expires, or after kMaxKeys others.
 #pragma once
 
 #include <chrono>
@@ -13,6 +11,7 @@
 #include <cstdint>
 #include <mutex>
 #include <unordered_map>
+#include <utility>
 
 namespace etcd::api {
 
@@ -21,40 +20,27 @@ class Retries {
   using Duration = std::chrono::nanoseconds;
   static constexpr std::size_t kMaxKeys = 32768;
 
-  struct Times {
-    Duration return_time;  // A try that no member serves or holds is back within this time.
-    Duration long_hold;    // Another member may hold a try for this time.
-    Duration memory;
+  struct Tries {
+    std::uint64_t count = 0;
+    Duration first_at{};
+    Duration expires_at{};
   };
 
-  explicit Retries(Times times) : times_(times) {}
-
-  // Notes a try, and returns the time since the call's first. It is 0 for the first two tries,
-  // since two calls of one key are common.
-  //
-  // A client may also poll with equal requests. So tries belong to one call only if a try has come
-  // straight back, or two in a row after a whole number of long holds. From then on, any gap up to
-  // `max_gap` is allowed.
-  Duration age_of(std::uint64_t key, Duration max_gap, Duration now);
-  // The gap to the next try begins only after this hold.
-  void note_hold(std::uint64_t key, Duration hold, Duration now);
-  // Returns false, and notes the time, unless it has done so for this key within the return time.
-  bool was_refused(std::uint64_t key, Duration now);
+  // Counts a try, and returns update(tries), which must set the expiry of a first try.
+  auto count(std::uint64_t key, Duration now, auto update) {
+    const std::lock_guard lock(mutex_);
+    if (recent_.size() >= kMaxKeys) older_ = std::exchange(recent_, {});
+    if (auto known = older_.extract(key)) recent_.insert(std::move(known));
+    Tries& tries = recent_[key];
+    if (tries.count == 0 || now > tries.expires_at) tries = {.first_at = now};
+    ++tries.count;
+    return update(tries);
+  }
 
  private:
-  struct Tries {
-    Duration first_at{};
-    Duration last_at{};
-    std::uint64_t count = 0;
-    bool is_one_call = false;
-  };
-  Tries& find(std::uint64_t key, Duration now);
-
-  const Times times_;
   std::mutex mutex_;  // It guards what follows.
   std::unordered_map<std::uint64_t, Tries> recent_;
   std::unordered_map<std::uint64_t, Tries> older_;
-  Duration recent_since_{};
 };
 
 }  // namespace etcd::api

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "api/requests/describe.h"
+#include "apply/fields.h"
+#include "base/proto_fields.h"
 #include "base/url.h"
 #include "base/whole_number.h"
 #include "rpc/service.h"
@@ -107,17 +109,17 @@ std::optional<trace::Span> operation_span(const FinishedRequest& finished) {
     case RequestType::kTxn:
     case RequestType::kReadonlyTxn: return span("txn", txn_attributes(*apply::decode_txn(bytes)));
     case RequestType::kCompaction: {
-      const apply::CompactionRequest compaction = *apply::decode_compaction(bytes);
+      const apply::CompactionRequest compaction = *base::from_proto<apply::CompactionRequest>(bytes);
       return span("compact", {{"is_physical", compaction.physical}, {"rev", compaction.revision}});
     }
     case RequestType::kLeaseGrant: {
-      const apply::LeaseGrantRequest grant = *apply::decode_lease_grant(bytes);
+      const apply::LeaseGrantRequest grant = *base::from_proto<apply::LeaseGrantRequest>(bytes);
       const std::int64_t id =
           finished.response == nullptr ? grant.id.value : leading_number(*finished.response, 2);
       return span("lease_grant", {{"id", id}, {"ttl", grant.ttl_s}});
     }
     case RequestType::kLeaseRevoke:
-      return span("lease_revoke", {{"id", apply::decode_lease_revoke(bytes)->id.value}});
+      return span("lease_revoke", {{"id", base::from_proto<apply::LeaseRevokeRequest>(bytes)->id.value}});
     case RequestType::kAlarm:
     case RequestType::kOther: break;
   }

@@ -8,7 +8,6 @@
 #include "auth/request.h"
 #include "base/base64.h"
 #include "base/check.h"
-#include "base/wire.h"
 #include "config/value_file.h"
 
 namespace etcd::member {
@@ -16,14 +15,6 @@ namespace etcd::member {
 namespace {
 
 constexpr std::chrono::milliseconds kRootRetryPause{500};
-
-std::string root_role_grant() {
-  std::string request;
-  base::WireWriter writer(request);
-  writer.bytes(1, auth::kRootUser);
-  writer.bytes(2, auth::kRootRole);
-  return request;
-}
 
 }  // namespace
 
@@ -65,7 +56,7 @@ void RootUser::take_step() {
                    auth::encode(auth::UserChangePasswordRequest{auth::kRootUser, {}, hash}),
                    *users);
   }
-  if (!root->is_root) return propose(kAuthUserGrantRole, root_role_grant(), *users);
+  if (!root->is_root) return propose(kAuthUserGrantRole, auth::encode(auth::UserGrantRoleRequest{auth::kRootUser, auth::kRootRole}), *users);
   if (!users->enabled()) return propose(kAuthEnable, {}, *users);
   if (root->no_password) logger_.warn("the user root was added without a password, and keeps none");
   if (has_proposed_) logger_.info("set up the user root from --root-password-file");

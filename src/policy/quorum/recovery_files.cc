@@ -5,8 +5,7 @@
 #include <utility>
 
 #include "base/data_files.h"
-#include "base/json_reader.h"
-#include "base/json_writer.h"
+#include "base/json_fields.h"
 #include "base/plant.h"
 #include "base/whole_file.h"
 #include "datadir/moves.h"
@@ -26,86 +25,20 @@ constexpr std::array<std::string_view, 6> kAnswerNames = {"none", "no-log",     
 constexpr std::array<std::string_view, 5> kOrderStepNames = {"given", "confirmed", "begun", "done",
                                                              "dropped"};
 
-// Reads the fields of one object, and remembers the first error.
-class RecoveryFields {
- public:
-  explicit RecoveryFields(const base::JsonReader& object) : object_(object) {}
-
-  template <typename Value>
-  Value get(std::string_view key) {
-    Value value = {};
-    if (status_) status_ = object_.read(key, value);
-    return value;
-  }
-  std::uint64_t number(std::string_view key) {
-    const auto value = get<std::uint64_t>(key);
-    return expect(value <= kMaxRecoveryNumber, key) ? value : 0;
-  }
-  std::int64_t signed_number(std::string_view key) {
-    return static_cast<std::int64_t>(number(key));
-  }
-  std::uint64_t id(std::string_view key) { return parse_id(get<std::string>(key), key); }
-  std::uint64_t parse_id(const std::string& text, std::string_view key) {
-    const auto parsed = cluster::parse_hex_id(text);
-    return expect(parsed.has_value(), key) ? *parsed : 0;
-  }
-  template <typename Enum, typename Names>
-  Enum choice(std::string_view key, const Names& names) {
-    const auto found = std::ranges::find(names, get<std::string>(key));
-    return expect(found != names.end(), key) ? static_cast<Enum>(found - names.begin()) : Enum();
-  }
-  bool expect(bool is_valid, std::string_view key) {
-    if (!is_valid && status_) status_ = fail(Errc::kInvalid, std::string(key) + " is not valid");
-    return is_valid;
-  }
-  const Status& status() const { return status_; }
-
- private:
-  const base::JsonReader& object_;
-  Status status_;
-};
-
-std::uint64_t not_negative(std::int64_t number) {
-  return static_cast<std::uint64_t>(std::max<std::int64_t>(number, 0));
+std::uint64_t stored_number(WallTime time) {
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(time.count(), 0));
 }
 
-void append_survivor(const Survivor& one, base::JsonWriter& json) {
-  json.begin_object();
-  json.field("id", cluster::to_hex(one.member.id));
-  json.field("name", one.member.name);
-  json.field("peerURLs", one.member.peer_urls);
-  json.field("isLearner", one.member.is_learner);
-  json.field("answer", kAnswerNames.at(static_cast<std::size_t>(one.answer)));
-  json.field("condition", name_of(one.condition));
-  json.field("lastTerm", one.last.term.value);
-  json.field("lastIndex", one.last.index.value);
-  json.field("term", one.term.value);
-  json.field("leader", cluster::to_hex(one.leader));
-  json.field_if("cause", one.cause);
-  json.field_if("hasWitness", one.has_witness);
-  json.field_if("isRolledBack", one.is_rolled_back);
-  json.end_object();
+template <typename Tag, typename Number>
+std::uint64_t stored_number(Id<Tag, Number> id) {
+  return static_cast<std::uint64_t>(std::max<Number>(id.value, 0));
 }
 
-Result<Survivor> read_survivor(const base::JsonReader& object) {
-  RecoveryFields fields(object);
-  const auto condition = node::parse_condition(fields.get<std::string>("condition"));
-  fields.expect(condition.has_value(), "condition");
-  Survivor one{.member = {.id = MemberId(fields.id("id")),
-                          .name = fields.get<std::string>("name"),
-                          .peer_urls = fields.get<std::vector<std::string>>("peerURLs"),
-                          .is_learner = fields.get<bool>("isLearner")},
-               .answer = fields.choice<Survivor::Answer>("answer", kAnswerNames),
-               .condition = condition.value_or(node::Condition::kSound),
-               .last = {Term(fields.number("lastTerm")), LogIndex(fields.number("lastIndex"))},
-               .term = Term(fields.number("term")),
-               .leader = MemberId(fields.id("leader")),
-               .cause = fields.get<std::string>("cause"),
-               .has_witness = fields.get<bool>("hasWitness"),
-               .is_rolled_back = fields.get<bool>("isRolledBack")};
-  TRY(fields.status());
-  return one;
-}
+constexpr base::JsonForm kBounded{[](auto member) { return stored_number(member); },
+                                  []<typename T>(std::uint64_t stored, T& member) {
+                                    member = T(static_cast<std::int64_t>(stored));
+                                    return stored <= kMaxRecoveryNumber;
+                                  }};
 
 std::string describe_last_entry(const LastEntry& last) {
   return "index " + std::to_string(last.index.value) + " of term " +
@@ -113,6 +46,59 @@ std::string describe_last_entry(const LastEntry& last) {
 }
 
 }  // namespace
+
+void each_json_field(base::Is<Survivor> auto& m, auto&& visit) {
+  visit("id", m.member.id, base::kHexText);
+  visit("name", m.member.name);
+  visit("peerURLs", m.member.peer_urls);
+  visit("isLearner", m.member.is_learner);
+  visit("answer", m.answer, base::one_of(kAnswerNames));
+  visit("condition", m.condition, base::one_of(node::kConditionNames));
+  visit("lastTerm", m.last.term, kBounded);
+  visit("lastIndex", m.last.index, kBounded);
+  visit("term", m.term, kBounded);
+  visit("leader", m.leader, base::kHexText);
+  visit.if_set("cause", m.cause);
+  visit.if_set("hasWitness", m.has_witness);
+  visit.if_set("isRolledBack", m.is_rolled_back);
+}
+
+void each_json_field(base::Is<Survivors> auto& m, auto&& visit) {
+  base::visit_version(visit, kRecoveryFileVersion);
+  visit("cluster", m.cluster, base::kHexText);
+  visit("member", m.self, base::kHexText);
+  visit("round", m.round);
+  visit("lastContactMs", m.last_contact, kBounded);
+  visit("applied", m.applied, kBounded);
+  visit("revision", m.revision, kBounded);
+  visit.if_set("walDir", m.paths.wal_folder);
+  visit.if_set("archiveTo", m.paths.archive);
+  visit.if_set("archiveKeyFile", m.paths.archive_key_file);
+  visit("members", m.members);
+}
+
+void each_json_field(base::Is<RecoveryOrder> auto& m, auto&& visit) {
+  base::visit_version(visit, kRecoveryFileVersion);
+  visit("cluster", m.cluster, base::kHexText);
+  visit("member", m.member, base::kHexText);
+  visit("lastTerm", m.last.term, kBounded);
+  visit("lastIndex", m.last.index, kBounded);
+  visit("givenMs", m.given, kBounded);
+  visit("mayLoseWrites", m.may_lose_writes);
+  visit.if_set("usesArchivedDb", m.uses_archived_db);
+  visit.if_set("witnesses", m.witnesses, base::list_of(base::kHexText));
+  visit.if_set("highestRevision", m.highest_revision, kBounded);
+  visit.if_set("archiveWriters", m.archive_writers, base::list_of(base::kHexText));
+  visit.if_set("archivedIndex", m.archived_index, kBounded);
+  visit("step", m.step, base::one_of(kOrderStepNames));
+  visit.if_set("keepsPeerUrls", m.keeps_peer_urls);
+  visit("confirmedMs", m.confirmed, kBounded);
+  visit("highestTerm", m.highest_term, kBounded);
+  visit("newTerm", m.new_last.term, kBounded);
+  visit("newIndex", m.new_last.index, kBounded);
+  visit("revision", m.revision, kBounded);
+  visit.if_set("reason", m.reason);
+}
 
 const Survivor* Survivors::own() const {
   const auto found =
@@ -131,104 +117,15 @@ Status check_order_holds(const RecoveryOrder& order, const OrderedMember& member
                                   ", but the log ends at " + describe_last_entry(member.last));
 }
 
-std::string survivors_json(const Survivors& survivors) {
-  base::JsonWriter json;
-  json.begin_object();
-  json.field("version", kRecoveryFileVersion);
-  json.field("cluster", cluster::to_hex(survivors.cluster));
-  json.field("member", cluster::to_hex(survivors.self));
-  json.field("round", survivors.round);
-  json.field("lastContactMs", not_negative(survivors.last_contact.count()));
-  json.field("applied", survivors.applied.value);
-  json.field("revision", not_negative(survivors.revision.value));
-  json.field_if("walDir", survivors.paths.wal_folder);
-  json.field_if("archiveTo", survivors.paths.archive);
-  json.field_if("archiveKeyFile", survivors.paths.archive_key_file);
-  json.key("members");
-  json.begin_array();
-  for (const Survivor& one : survivors.members) append_survivor(one, json);
-  json.end_array();
-  return json.end_object().take();
-}
+std::string survivors_json(const Survivors& survivors) { return base::json_text(survivors); }
+std::string recovery_order_json(const RecoveryOrder& order) { return base::json_text(order); }
 
 Result<Survivors> parse_survivors(std::string_view json) {
-  TRY_ASSIGN(const base::JsonReader object, base::JsonReader::parse(json));
-  RecoveryFields fields(object);
-  fields.expect(fields.number("version") == kRecoveryFileVersion, "version");
-  Survivors survivors{.cluster = ClusterId(fields.id("cluster")),
-                      .self = MemberId(fields.id("member")),
-                      .round = fields.get<std::uint64_t>("round"),
-                      .last_contact = WallTime(fields.signed_number("lastContactMs")),
-                      .applied = LogIndex(fields.number("applied")),
-                      .revision = Revision(fields.signed_number("revision")),
-                      .paths = {.wal_folder = fields.get<std::string>("walDir"),
-                                .archive = fields.get<std::string>("archiveTo"),
-                                .archive_key_file = fields.get<std::string>("archiveKeyFile")}};
-  TRY(fields.status());
-  TRY_ASSIGN(const std::vector<base::JsonReader> members, object.objects("members"));
-  for (const base::JsonReader& member : members) {
-    TRY_ASSIGN(survivors.members.emplace_back(), read_survivor(member));
-  }
-  return survivors;
-}
-
-std::string recovery_order_json(const RecoveryOrder& order) {
-  std::vector<std::string> witnesses;
-  for (const MemberId id : order.witnesses) witnesses.push_back(cluster::to_hex(id));
-  std::vector<std::string> writers;
-  for (const std::uint64_t id : order.archive_writers) writers.push_back(cluster::to_hex(id));
-  base::JsonWriter json;
-  json.begin_object();
-  json.field("version", kRecoveryFileVersion);
-  json.field("cluster", cluster::to_hex(order.cluster));
-  json.field("member", cluster::to_hex(order.member));
-  json.field("lastTerm", order.last.term.value);
-  json.field("lastIndex", order.last.index.value);
-  json.field("givenMs", not_negative(order.given.count()));
-  json.field("mayLoseWrites", order.may_lose_writes);
-  json.field_if("usesArchivedDb", order.uses_archived_db);
-  json.field_if("witnesses", witnesses);
-  json.field_if("highestRevision", not_negative(order.highest_revision.value));
-  json.field_if("archiveWriters", writers);
-  json.field_if("archivedIndex", order.archived_index.value);
-  json.field("step", kOrderStepNames.at(static_cast<std::size_t>(order.step)));
-  json.field_if("keepsPeerUrls", order.keeps_peer_urls);
-  json.field("confirmedMs", not_negative(order.confirmed.count()));
-  json.field("highestTerm", order.highest_term.value);
-  json.field("newTerm", order.new_last.term.value);
-  json.field("newIndex", order.new_last.index.value);
-  json.field("revision", not_negative(order.revision.value));
-  json.field_if("reason", order.reason);
-  return json.end_object().take();
+  return base::from_json<Survivors>(json);
 }
 
 Result<RecoveryOrder> parse_recovery_order(std::string_view json) {
-  TRY_ASSIGN(const base::JsonReader object, base::JsonReader::parse(json));
-  RecoveryFields fields(object);
-  fields.expect(fields.number("version") == kRecoveryFileVersion, "version");
-  RecoveryOrder order{
-      .cluster = ClusterId(fields.id("cluster")),
-      .member = MemberId(fields.id("member")),
-      .last = {Term(fields.number("lastTerm")), LogIndex(fields.number("lastIndex"))},
-      .given = WallTime(fields.signed_number("givenMs")),
-      .may_lose_writes = fields.get<bool>("mayLoseWrites"),
-      .uses_archived_db = fields.get<bool>("usesArchivedDb"),
-      .highest_revision = Revision(fields.signed_number("highestRevision")),
-      .archived_index = LogIndex(fields.number("archivedIndex")),
-      .step = fields.choice<RecoveryOrder::Step>("step", kOrderStepNames),
-      .keeps_peer_urls = fields.get<bool>("keepsPeerUrls"),
-      .confirmed = WallTime(fields.signed_number("confirmedMs")),
-      .highest_term = Term(fields.number("highestTerm")),
-      .new_last = {Term(fields.number("newTerm")), LogIndex(fields.number("newIndex"))},
-      .revision = Revision(fields.signed_number("revision")),
-      .reason = fields.get<std::string>("reason")};
-  for (const std::string& id : fields.get<std::vector<std::string>>("witnesses"))
-    order.witnesses.emplace_back(fields.parse_id(id, "witnesses"));
-  for (const std::string& id : fields.get<std::vector<std::string>>("archiveWriters"))
-    order.archive_writers.push_back(
-        static_cast<std::uint32_t>(fields.parse_id(id, "archiveWriters")));
-  TRY(fields.status());
-  return order;
+  return base::from_json<RecoveryOrder>(json);
 }
 
 Result<Survivors> RecoveryFiles::read_survivors() const {

@@ -1,12 +1,9 @@
 #include "policy/witness/note.h"
 
-#include <algorithm>
 #include <array>
 
-#include "base/json_reader.h"
-#include "base/json_writer.h"
+#include "base/json_fields.h"
 #include "base/whole_file.h"
-#include "cluster/member.h"
 #include "datadir/moves.h"
 #include "datadir/paths.h"
 
@@ -18,53 +15,28 @@ constexpr std::uint64_t kWitnessNoteVersion = 1;
 constexpr std::uint64_t kMaxWitnessNoteBytes = 64 << 10;
 constexpr std::array<std::string_view, 3> kWitnessNoteStates = {"paired", "claimed", "void"};
 
-Status read_note_id(const base::JsonReader& object, std::string_view key, std::uint64_t& id) {
-  std::string text;
-  TRY(object.read(key, text));
-  id = cluster::parse_hex_id(text).value_or(0);
-  if (id == 0) return fail(Errc::kInvalid, std::string(key) + " is not a valid id");
-  return {};
-}
-
 }  // namespace
 
-std::string witness_note_json(const WitnessNote& note) {
-  base::JsonWriter json;
-  json.begin_object();
-  json.field("version", kWitnessNoteVersion);
-  json.field("location", note.location);
-  json.field("cluster", cluster::to_hex(note.cluster));
-  json.field("member", cluster::to_hex(note.member));
-  json.field("partner", cluster::to_hex(note.partner));
-  json.field("removedMembers", note.removed_members);
-  json.field("ticket", note.ticket);
-  json.field("state", kWitnessNoteStates.at(static_cast<std::size_t>(note.state)));
-  json.field_if("barrier", note.barrier.value);
-  json.field_if("counter", note.counter);
-  return json.end_object().take();
+void each_json_field(base::Is<WitnessNote> auto& m, auto&& visit) {
+  base::visit_version(visit, kWitnessNoteVersion);
+  visit("location", m.location);
+  visit("cluster", m.cluster, base::kHexText);
+  visit("member", m.member, base::kHexText);
+  visit("partner", m.partner, base::kHexText);
+  visit("removedMembers", m.removed_members);
+  visit("ticket", m.ticket, base::valid_if(&ticket::is_name));
+  visit("state", m.state, base::one_of(kWitnessNoteStates));
+  visit.if_set("barrier", m.barrier);
+  visit.if_set("counter", m.counter);
 }
 
+std::string witness_note_json(const WitnessNote& note) { return base::json_text(note); }
+
 Result<WitnessNote> parse_witness_note(std::string_view json) {
-  TRY_ASSIGN(const base::JsonReader object, base::JsonReader::parse(json));
-  std::uint64_t version = 0;
-  TRY(object.read("version", version));
-  if (version != kWitnessNoteVersion) return fail(Errc::kInvalid, "the version is unknown");
-  WitnessNote note;
-  std::string state;
-  TRY(object.read("location", note.location));
-  TRY(read_note_id(object, "cluster", note.cluster.value));
-  TRY(read_note_id(object, "member", note.member.value));
-  TRY(read_note_id(object, "partner", note.partner.value));
-  TRY(object.read("removedMembers", note.removed_members));
-  TRY(object.read("ticket", note.ticket));
-  TRY(object.read("state", state));
-  TRY(object.read("barrier", note.barrier.value));
-  TRY(object.read("counter", note.counter));
-  const auto* const found = std::ranges::find(kWitnessNoteStates, state);
-  if (found == kWitnessNoteStates.end()) return fail(Errc::kInvalid, "the state is unknown");
-  note.state = static_cast<WitnessNote::State>(found - kWitnessNoteStates.begin());
-  if (note.location.empty() || !ticket::is_name(note.ticket))
-    return fail(Errc::kInvalid, "the location or the ticket is not valid");
+  TRY_ASSIGN(WitnessNote note, base::from_json<WitnessNote>(json));
+  if (note.location.empty() || note.cluster == ClusterId(0) || note.member == MemberId(0) ||
+      note.partner == MemberId(0))
+    return fail(Errc::kInvalid, "the location or an id is missing");
   return note;
 }
 
