@@ -3,7 +3,7 @@
 
 #include "base/check.h"
 #include "cluster/version.h"
-#include "node/hash_kv_page.h"
+#include "node/peers/hash_kv_page.h"
 #include "policy/witness/witness.h"
 #include "raft/message_codec.h"
 #include "sim/member.h"

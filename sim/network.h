@@ -16,7 +16,7 @@
 #include "base/rng.h"
 #include "bolt/snapshot_reader.h"
 #include "node/peers/ask_peer.h"
-#include "node/snapshot_receiver.h"
+#include "node/snapshots/snapshot_receiver.h"
 #include "node/transport.h"
 #include "raft/message.h"
 #include "sim/profile.h"

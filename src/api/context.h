@@ -3,8 +3,8 @@
 
 #include "api/api_metrics.h"
 #include "api/lane.h"
+#include "api/loop/progress_on_read.h"
 #include "api/options.h"
-#include "api/progress_on_read.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "node/node.h"

@@ -48,7 +48,7 @@ class StoredState {
 
   apply::StateMachine& machine() const { return *machine_; }
   const wal::LogContents& log() const { return log_; }  // It is empty until a WAL is accepted.
-  // False without a WAL, and if the database is ahead of the WAL (node/log_and_state.h).
+  // False without a WAL, and if the database is ahead of the WAL (node/start/log_and_state.h).
   bool is_continued() const { return is_continued_; }
 
  private:

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/hash_comparison.h"
+#include "api/peers/hash_comparison.h"
 
 namespace etcd::member {
 

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <limits>
 
-#include "api/process_stats.h"
+#include "api/metrics/process_stats.h"
 
 namespace etcd::member {
 

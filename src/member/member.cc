@@ -7,7 +7,7 @@
 
 #include "api/auth/passwords.h"
 #include "api/auth/tokens.h"
-#include "api/memory_metrics.h"
+#include "api/metrics/memory_metrics.h"
 #include "base/go_text.h"
 #include "config/build_info.h"
 #include "config/validate.h"

@@ -8,7 +8,7 @@
 
 #include "bolt/check.h"
 #include "mvcc/hash.h"
-#include "node/hash_kv_page.h"
+#include "node/peers/hash_kv_page.h"
 
 namespace etcd::node {
 

@@ -4,7 +4,7 @@
 
 #include "base/rng.h"
 #include "mvcc/testing/store_rig.h"
-#include "node/hash_kv_page.h"
+#include "node/peers/hash_kv_page.h"
 
 namespace etcd::node {
 namespace {

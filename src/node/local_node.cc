@@ -9,10 +9,10 @@
 #include "base/plant.h"
 #include "base/rng.h"
 #include "base/running_clock.h"
-#include "node/db_snapshot_stream.h"
-#include "node/first_wait_lines.h"
+#include "node/replica/first_wait_lines.h"
 #include "node/report_damage.h"
 #include "node/retention_storage.h"
+#include "node/storage/db_snapshot_stream.h"
 
 namespace etcd::node {
 

@@ -7,11 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "node/apply_stage.h"
+#include "node/applying/apply_stage.h"
+#include "node/applying/hashes.h"
 #include "node/contact.h"
 #include "node/disk_space/space_meter.h"
-#include "node/disk_stage.h"
-#include "node/hashes.h"
 #include "node/maintenance/index_keeper.h"
 #include "node/maintenance/purger.h"
 #include "node/maintenance/scrub.h"
@@ -19,7 +18,8 @@
 #include "node/metrics.h"
 #include "node/peers/ask_peer.h"
 #include "node/proposer.h"
-#include "node/recovery.h"
+#include "node/start/recovery.h"
+#include "node/storage/disk_stage.h"
 
 namespace etcd::node {
 

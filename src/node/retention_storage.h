@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/file.h"
-#include "node/auto_compaction.h"
+#include "node/duties/auto_compaction.h"
 #include "node/node_options.h"
 #include "node/worker.h"
 

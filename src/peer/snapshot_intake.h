@@ -10,7 +10,7 @@
 #include <string>
 
 #include "node/db_purpose.h"
-#include "node/snapshot_receiver.h"
+#include "node/snapshots/snapshot_receiver.h"
 #include "peer/reply.h"
 #include "peer/shared.h"
 #include "peer/snapshot_body.h"

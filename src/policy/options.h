@@ -16,7 +16,7 @@
 #include "base/metrics.h"
 #include "base/result.h"
 #include "node/integrity.h"
-#include "node/recovery.h"
+#include "node/start/recovery.h"
 #include "policy/witness_options.h"
 
 namespace etcd::policy {

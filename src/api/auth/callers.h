@@ -13,8 +13,8 @@
 
 #include "api/auth/elsewhere.h"
 #include "api/auth/tokens.h"
-#include "api/caller.h"
 #include "api/context.h"
+#include "api/loop/caller.h"
 #include "auth/identity.h"
 #include "base/result.h"
 #include "base/unique_function.h"

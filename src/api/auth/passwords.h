@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "api/auth/elsewhere.h"
-#include "api/fair_queue.h"
+#include "api/fairness/fair_queue.h"
 #include "auth/bcrypt.h"
 #include "auth/password_cache.h"
 #include "base/clock.h"

@@ -6,7 +6,7 @@
 #include <filesystem>
 
 #include "api/auth/callers.h"
-#include "api/caller.h"
+#include "api/loop/caller.h"
 #include "api/testing/auth_world.h"
 #include "proto/kv_service.pb.h"
 #include "proto/lease.pb.h"

@@ -2,9 +2,9 @@
 // value is what the leader proclaims.
 #pragma once
 
+#include "api/admission/open_streams.h"
 #include "api/auth/read_permit.h"
-#include "api/methods.h"
-#include "api/open_streams.h"
+#include "api/calls/methods.h"
 #include "api/requests/recorder.h"
 
 namespace etcd::api {

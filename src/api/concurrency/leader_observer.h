@@ -8,9 +8,9 @@
 #include <optional>
 #include <string>
 
+#include "api/admission/open_streams.h"
 #include "api/auth/read_permit.h"
 #include "api/concurrency/local_client.h"
-#include "api/open_streams.h"
 #include "mvcc/key_value.h"
 #include "rpc/call.h"
 #include "watch/local_watch.h"

@@ -2,10 +2,10 @@
 
 #include <utility>
 
-#include "api/lease_ids.h"
-#include "api/long_reads.h"
-#include "api/space_check.h"
-#include "api/write_cost.h"
+#include "api/admission/space_check.h"
+#include "api/kv/long_reads.h"
+#include "api/kv/write_cost.h"
+#include "api/services/lease_ids.h"
 #include "apply/check.h"
 #include "client/encoding.h"
 #include "mvcc/range.h"

@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "api/call.h"
+#include "api/calls/call.h"
 #include "api/concurrency/txn.h"
 #include "api/quota/key_rules.h"
 

@@ -1,7 +1,7 @@
 // v3lockpb.Lock. The oldest key under a name holds the lock: see contender.h.
 #pragma once
 
-#include "api/methods.h"
+#include "api/calls/methods.h"
 #include "api/requests/recorder.h"
 
 namespace etcd::api {

@@ -12,7 +12,7 @@
 #include "lease/lessor.h"
 #include "mvcc/testing/store_rig.h"
 #include "node/board.h"
-#include "node/lease_desk.h"
+#include "node/duties/lease_desk.h"
 #include "node/node.h"
 
 namespace etcd::api::testing {

@@ -12,9 +12,9 @@
 #include "base/result.h"
 #include "bolt/compacted_copy.h"
 #include "bolt/db.h"
-#include "node/db_exchange.h"
 #include "node/integrity.h"
 #include "node/maintenance/copy_deadline.h"
+#include "node/maintenance/db_exchange.h"
 #include "node/maintenance/io_budget.h"
 
 namespace etcd::node {

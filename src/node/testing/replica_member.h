@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/testing/kept_lines.h"
-#include "node/replica.h"
+#include "node/replica/replica.h"
 #include "node/testing/single_node.h"
 
 namespace etcd::node::testing {

@@ -11,8 +11,8 @@
 #include "datadir/stored_state.h"
 #include "mvcc/newest_revision.h"
 #include "mvcc/revision_bump.h"
-#include "node/checkpoints.h"
-#include "node/lone_restart.h"
+#include "node/applying/checkpoints.h"
+#include "node/start/lone_restart.h"
 #include "policy/quorum/recovery_files.h"
 #include "raft/codec.h"
 

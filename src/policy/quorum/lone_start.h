@@ -17,7 +17,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/result.h"
-#include "node/recovery.h"
+#include "node/start/recovery.h"
 #include "policy/options.h"
 
 namespace etcd::policy {

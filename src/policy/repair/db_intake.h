@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "node/peers/ask_peer.h"
-#include "node/recovery.h"
-#include "node/snapshot_receiver.h"
+#include "node/snapshots/snapshot_receiver.h"
+#include "node/start/recovery.h"
 #include "node/transport.h"
 
 namespace etcd::policy {

@@ -7,7 +7,7 @@
 
 #include "base/file.h"
 #include "base/result.h"
-#include "node/recovery.h"
+#include "node/start/recovery.h"
 
 namespace etcd::policy {
 

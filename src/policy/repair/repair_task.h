@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "node/recovery.h"
+#include "node/start/recovery.h"
 #include "policy/options.h"
 #include "policy/repair/note.h"
 

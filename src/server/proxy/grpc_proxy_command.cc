@@ -9,8 +9,8 @@
 #include <thread>
 #include <utility>
 
-#include "api/memory_metrics.h"
-#include "api/serving_metrics.h"
+#include "api/metrics/memory_metrics.h"
+#include "api/metrics/serving_metrics.h"
 #include "base/metrics.h"
 #include "base/process_limits.h"
 #include "base/random_number.h"

@@ -9,8 +9,8 @@
 #include "bolt/db.h"
 #include "cli/keep_owner.h"
 #include "datadir/paths.h"
-#include "node/db_exchange.h"
 #include "node/index_files.h"
+#include "node/maintenance/db_exchange.h"
 #include "utl/files/db_lock.h"
 
 namespace etcd::utl {

@@ -13,7 +13,7 @@
 #include "bolt/version.h"
 #include "datadir/paths.h"
 #include "mvcc/revision_key.h"
-#include "node/log_and_state.h"
+#include "node/start/log_and_state.h"
 #include "restore/snapshot_copy.h"
 #include "utl/files/db_lock.h"
 #include "utl/files/stored_files.h"

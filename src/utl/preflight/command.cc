@@ -11,7 +11,7 @@
 #include "cluster/older_members.h"
 #include "datadir/paths.h"
 #include "datadir/stored_state.h"
-#include "node/v2_data.h"
+#include "node/applying/v2_data.h"
 #include "policy/repair/member_log.h"
 #include "reach/cluster.h"
 #include "utl/cluster_access.h"

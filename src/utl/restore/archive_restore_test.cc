@@ -5,7 +5,7 @@
 #include "archive/folder_store.h"
 #include "archive/testing/same_state.h"
 #include "bolt/read_file.h"
-#include "node/recovery.h"
+#include "node/start/recovery.h"
 #include "utl/testing/sample.h"
 
 namespace etcd::utl {

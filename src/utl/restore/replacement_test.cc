@@ -7,7 +7,7 @@
 
 #include "base/whole_file.h"
 #include "bolt/schema.h"
-#include "node/recovery.h"
+#include "node/start/recovery.h"
 #include "restore/restore.h"
 #include "utl/restore/member_lists.h"
 #include "utl/restore/replaced_member.h"

@@ -4,7 +4,7 @@
 
 #include "apply/snapshot.h"
 #include "base/new_folders.h"
-#include "node/recovery.h"
+#include "node/start/recovery.h"
 #include "utl/testing/sample.h"
 
 namespace etcd::utl {
