@@ -81,6 +81,7 @@ TEST(RequestStats, DescribesRequestsThatFailed) {
   const std::string put = put_request("key", "secret").SerializeAsString();
   rig.begin("KV/Put", put);
   rig.node.answer(fail(Errc::kTimeout));
+  rig.settle();
   EXPECT_TRUE(rig.lines->has(
       "\"request count\":1,\"request size\":13,\"response count\":0,"
       "\"response size\":0,\"request content\":\"key:\\\"key\\\" value_size:6\",\"turn\":"));
@@ -88,6 +89,7 @@ TEST(RequestStats, DescribesRequestsThatFailed) {
   *txn.add_success()->mutable_request_put() = put_request("key", "secret");
   rig.begin("KV/Txn", txn.SerializeAsString());
   rig.node.answer(fail(Errc::kTimeout));
+  rig.settle();
   EXPECT_TRUE(rig.lines->has("success:<request_put:<key:\\\"key\\\" value_size:6>>"));
 }
 

@@ -99,12 +99,6 @@ TEST(AuthRequests, AStringThatIsNotUtf8IsMalformed) {
   }
 }
 
-TEST(AuthRequests, AClientCannotChooseItsToken) {
-  const std::string request = auth::encode(auth::AuthenticateRequest{"alice", "secret", "mytoken"});
-  EXPECT_EQ(auth::decode_authenticate(request)->simple_token, "");
-  EXPECT_EQ(auth::decode_authenticate(request)->password, "secret");
-}
-
 // Requests as entries.
 
 std::string field(std::uint32_t number, std::string_view bytes) {

@@ -1,4 +1,5 @@
-// Examples and limits. api/calls/canonical_encoding_test.cc compares random requests with libprotobuf.
+// Examples and limits. api/calls/canonical_encoding_test.cc compares random requests with
+// libprotobuf.
 #include "apply/canonical.h"
 
 #include <gtest/gtest.h>

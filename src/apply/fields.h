@@ -19,7 +19,9 @@ void each_field(Is<LeaseGrantRequest> auto& m, auto&& visit) {
   visit(2, "ID", m.id);
 }
 
-void each_field(Is<LeaseRevokeRequest> auto& m, auto&& visit) { visit(1, "ID", m.id); }
+void each_field(Is<LeaseRevokeRequest> auto& m, auto&& visit) {
+  visit(1, "ID", m.id);
+}
 
 void each_field(Is<LeaseCheckpointRequest::Item> auto& m, auto&& visit) {
   visit(1, "ID", m.id);
@@ -36,7 +38,9 @@ void each_field(Is<AlarmRequest> auto& m, auto&& visit) {
   visit(3, "alarm", m.alarm);
 }
 
-void each_field(Is<ClusterVersionSetRequest> auto& m, auto&& visit) { visit(1, "ver", m.version); }
+void each_field(Is<ClusterVersionSetRequest> auto& m, auto&& visit) {
+  visit(1, "ver", m.version);
+}
 
 void each_field(Is<MemberAttributes> auto& m, auto&& visit) {
   visit(1, "name", m.name);

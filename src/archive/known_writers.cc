@@ -39,7 +39,9 @@ void write_fields(const WriterList& list, base::JsonWriter& json) {
   each_json_field(list, base::JsonEncoder(json));
 }
 
-std::string to_json(const WriterList& list) { return base::json_text(list); }
+std::string to_json(const WriterList& list) {
+  return base::json_text(list);
+}
 
 Result<WriterList> read_writer_list(std::string_view json) {
   return base::from_json<WriterList>(json);

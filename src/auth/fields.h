@@ -9,7 +9,9 @@ namespace etcd::auth {
 
 using base::Is;
 
-void each_field(Is<UserOptions> auto& m, auto&& visit) { visit(1, "no_password", m.no_password); }
+void each_field(Is<UserOptions> auto& m, auto&& visit) {
+  visit(1, "no_password", m.no_password);
+}
 
 void each_field(Is<Permission, PermissionGrant> auto& m, auto&& visit) {
   visit(1, "permType", m.type);

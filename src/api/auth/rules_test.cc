@@ -38,7 +38,7 @@ struct Row {
 
 constexpr std::array<const char*, 5> kCallers = {"", "wrong", "weak", "keeper", "root"};
 
-// The rules of api/auth/methods.h, as etcd's users meet them.
+// The rules of api/admission/gate.h, as etcd's users meet them.
 using enum Outcome;
 constexpr std::array<Outcome, 5> kAnybodyIsServed = {kServed, kServed, kServed, kServed, kServed};
 constexpr std::array<Outcome, 5> kKnownAreServed = {kUserEmpty, kBadToken, kServed, kServed, kServed};

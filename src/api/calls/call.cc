@@ -18,13 +18,14 @@ rpc::Wait<base::Rope> Call::propose(Write write) {
     if (!write.quotas) return lane.write(info(), cost, std::move(proposal), write.purpose);
     proposal.requester = requester_of(info());
     proposal.is_canceled = info().origin.is_canceled;
-    context.quotas.admit(std::move(write.quotas), std::move(proposal),
-                         [this, cost](node::Proposal&& admitted) {
-                           lane.write(info(), cost, std::move(admitted));
-                         });
+    context.quotas.admit(
+        std::move(write.quotas), std::move(proposal),
+        [this, cost](node::Proposal&& admitted) { lane.write(info(), cost, std::move(admitted)); });
   });
 }
 
-client::ResponseHeader Call::header() const { return to_message(lane.header(*context.node.view())); }
+client::ResponseHeader Call::header() const {
+  return to_message(lane.header(*context.node.view()));
+}
 
 }  // namespace etcd::api

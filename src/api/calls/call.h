@@ -53,7 +53,9 @@ class Call : public rpc::UnaryCall {
         gate_(gate) {}
 
   // `decoder` turns bytes into a Result. The request may point into the call's bytes.
-  auto decode(auto&& decoder) const { return decoder(request().view()).map_error(malformed_request); }
+  auto decode(auto&& decoder) const {
+    return decoder(request().view()).map_error(malformed_request);
+  }
   template <typename Request>
   auto decode() const {
     return decode(base::from_proto<Request>);

@@ -412,10 +412,10 @@ TEST_F(Concurrency, AnObserverThatDoesNotReadIsToldOfTheLeaderOnceAndOfNobodyEls
 // --- Parts ---
 
 TEST(PrefixEnd, IsTheFirstKeyBeyond) {
-  EXPECT_EQ(prefix_end("a/"), "a0");
-  EXPECT_EQ(prefix_end("a\xff\xff"), "b");
-  EXPECT_EQ(prefix_end("\xff"), std::string(1, '\0'));
-  EXPECT_EQ(prefix_end(""), std::string(1, '\0'));
+  EXPECT_EQ(client::end_of_prefix("a/"), "a0");
+  EXPECT_EQ(client::end_of_prefix("a\xff\xff"), "b");
+  EXPECT_EQ(client::end_of_prefix("\xff"), std::string(1, '\0'));
+  EXPECT_EQ(client::end_of_prefix(""), std::string(1, '\0'));
 }
 
 }  // namespace

@@ -112,6 +112,7 @@ TEST_F(FairSharesTest, DeletesTheKeyOfACanceledLockBeforeWaitingWrites) {
   rig_.client().reset(lock(), kCancel);
   flood("KV/Put", small_put(), 1100);
   etcdserverpb::TxnResponse created;
+  created.mutable_header()->set_revision(5);
   created.set_succeeded(true);
   rig_.node.answer(base::Rope(created.SerializeAsString()));
   rig_.settle();

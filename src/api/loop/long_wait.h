@@ -45,7 +45,7 @@ class LongWait {
   template <typename T>
   rpc::Wait<T> operator()(rpc::Wait<T> wait) {
     current_ = wait.state();
-    if (reason_) current_->end(reason_);
+    if (reason_) rpc::WaitState::end(current_, reason_);
     return wait;
   }
 
@@ -54,7 +54,7 @@ class LongWait {
   // The task may end within this call, and destroy this object.
   void end(Errc reason) {
     reason_ = reason;
-    if (const auto wait = std::move(current_)) wait->end(reason);
+    if (current_ != nullptr) rpc::WaitState::end(std::move(current_), reason);
   }
 
   rpc::UnaryCall& call_;

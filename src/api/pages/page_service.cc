@@ -57,7 +57,8 @@ void send_whole_page(rpc::StreamCall& call, const rpc::HttpResponse& page, base:
 }  // namespace
 
 void PageService::register_methods(Methods& methods) {
-  methods.add_stream("etcdpp.Pages", "Get", Rule::kAnybody, std::bind_front(&PageService::get, this));
+  methods.add_stream("etcdpp.Pages", "Get", Rule::kAnybody,
+                     std::bind_front(&PageService::get, this));
 }
 
 void PageService::get(rpc::StreamCall call, const base::SharedBytes& message) {

@@ -22,7 +22,10 @@ class PeerPagesTest : public ::testing::Test {
     rpc::ClientRequest request{.method = method, .target = target, .host = address_};
     request.body = base::Rope(std::move(body));
     const rpc::HttpClientCall call(loop_, std::vector{*rpc::numeric_address(address_)}, std::move(request), {}, std::move(events));
-    for (int i = 0; i < 1000 && !has_ended; ++i) loop_.run_once(5);
+    for (int i = 0; i < 1000 && !has_ended; ++i) {
+      loop_.run_once(5);
+      rig_.run_pass();
+    }
     return answer;
   }
 

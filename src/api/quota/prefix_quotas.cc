@@ -149,9 +149,10 @@ void PrefixQuotas::admit(ClaimPtr claim, node::Proposal&& proposal, Propose&& pr
   if (!claim->may_change_quotas || !lane.users().enabled() || node_.view_is_linearizable())
     return take_windows(std::move(claim));
   const node::Requester requester = claim->proposal.requester;
-  lane.after_read_barrier(requester, [this, claim = std::move(claim)](const Status& barrier) mutable {
-    barrier ? resume(std::move(claim)) : claim->proposal.done(fail(barrier.error()));
-  });
+  lane.after_read_barrier(
+      requester, [this, claim = std::move(claim)](const Status& barrier) mutable {
+        barrier ? resume(std::move(claim)) : claim->proposal.done(fail(barrier.error()));
+      });
 }
 
 // The view is taken after the windows, so each earlier write of this member counts in one of them.
@@ -235,7 +236,7 @@ void PrefixQuotas::pass_on(ClaimPtr claim) {
       Lane& lane = claim->lane;
       lane.loop().post([&lane, kept = std::move(claim)]() mutable {
         lane.after_read_barrier(node::Requester::kWaitingClient,
-                          [kept = std::move(kept)](const Status&) {});
+                                [kept = std::move(kept)](const Status&) {});
       });
     }
     claim.reset();

@@ -44,7 +44,8 @@ std::uint64_t key_of_try(const rpc::CallInfo& call, std::string_view request, no
 // A deadline identifies a call until it has passed. Without one, any equal request until
 // `gap_ends` counts as a retry.
 std::chrono::nanoseconds expiry_of(const rpc::CallInfo& call, std::chrono::nanoseconds gap_ends) {
-  return call.deadline_ns == rpc::kNoDeadline ? gap_ends : std::chrono::nanoseconds(call.deadline_ns);
+  return call.deadline_ns == rpc::kNoDeadline ? gap_ends
+                                              : std::chrono::nanoseconds(call.deadline_ns);
 }
 
 // Go's KeepAliveOnce fails with EOF if its stream ends before it has sent the request. Otherwise it
@@ -130,11 +131,13 @@ Redirector::Verdict Redirector::judge_one_of_many_tries(const rpc::UnaryCall& ca
 
 // gRPC's own retry follows at once. Go's KeepAlive reopens its stream after just over half a
 // second, and should then move again. So a slower client is recognized only at its third try.
-bool Redirector::is_retry(const rpc::CallInfo& call, std::string_view request, node::Outage outage) {
+bool Redirector::is_retry(const rpc::CallInfo& call, std::string_view request,
+                          node::Outage outage) {
   const Duration at_once = election_timeout_ / 2;
   const bool has_many_tries = requester_of(call) == node::Requester::kMovingClient;
   return retries_.count(key_of_try(call, request, outage), now(), [&](Retries::Tries& tries) {
-    tries.expires_at = has_many_tries ? expiry_of(call, now() + max_round_trips_) : tries.first_at + at_once;
+    tries.expires_at =
+        has_many_tries ? expiry_of(call, now() + max_round_trips_) : tries.first_at + at_once;
     return tries.count > 2 || (tries.count == 2 && now() - tries.first_at <= at_once);
   });
 }

@@ -67,6 +67,7 @@ class RedirectorTest : public ::testing::Test {
       while (rig_.outcome_of(stream).code == kUnanswered) rig_.pass(100 * base::kMs);
       if (rig_.outcome_of(stream).message == last_answer) break;
       EXPECT_EQ(rig_.outcome_of(stream).code, "14");
+      rig_.pass(round_trip_ms_ * base::kMs);
       if (tries % 3 == 0) rig_.pass(25 * base::kMs);
     }
     return (rig_.clock.now_ns - began_ns) / base::kSecond;
@@ -92,6 +93,7 @@ class RedirectorTest : public ::testing::Test {
 
   const Fields java_ = {{"user-agent", "grpc-java-netty/1.70.0"}};
   const Fields streams_of_go_ = {{"user-agent", "grpc-go/1.70.0"}, {"client-api-version", "3.7"}};
+  std::int64_t round_trip_ms_ = 0;
   testing::ApiRig rig_;
 };
 
@@ -180,12 +182,12 @@ TEST_F(RedirectorTest, TimesOutTheReadsThatGoDoesNotRetry) {
 TEST_F(RedirectorTest, GivesTheProxyTimeoutsToPassOn) {
   const Fields proxy = {{"user-agent", "etcdpp"}};
   EXPECT_EQ(retry("KV/Put", key(), proxy, "context deadline exceeded"), 8);
-  EXPECT_EQ(retry("KV/Range", key(), proxy, kTimedOut), 11);
+  EXPECT_EQ(retry("KV/Range", key(), proxy, kTimedOut), 12);
 }
 
-TEST_F(RedirectorTest, HoldsATryOnlyForAFewTimesTheAgeOfItsCall) {
+TEST_F(RedirectorTest, HoldsATryOnlyForTheAgeOfItsCall) {
   const std::int32_t get = begin_third_try("KV/Range");
-  pass(1590);
+  pass(390);
   EXPECT_EQ(rig_.outcome_of(get).code, kUnanswered);
   pass(40);
   EXPECT_EQ(rig_.outcome_of(get).message, kGoRetries);
@@ -200,10 +202,31 @@ TEST_F(RedirectorTest, HoldsNoNewCallsThatOnlyHaveTheSameRequest) {
   EXPECT_TRUE(rig_.client().goaways().empty());
 }
 
-TEST_F(RedirectorTest, HoldsNoCallOfASlowPollerWithoutADeadline) {
+TEST_F(RedirectorTest, RecognizesARetryByItsDeadlineAfterAnyGap) {
+  for (const char* timeout : {"900S", "600S"}) {
+    EXPECT_EQ(rig_.call("KV/Range", key(), go(timeout)).message, kGoRetries);
+    rig_.pass(300 * base::kSecond);
+  }
+  EXPECT_EQ(rig_.call("KV/Range", key(), go("300S")).code, kUnanswered);
+}
+
+TEST_F(RedirectorTest, LetsAFarClientWithoutADeadlineWaitAsWithEtcd) {
+  round_trip_ms_ = 600;
+  etcdserverpb::TxnRequest txn;
+  txn.add_success()->mutable_request_range()->set_key("a");
+  EXPECT_EQ(retry("KV/Txn", txn.SerializeAsString(), streams_of_go_, kTimedOut), 8);
+  EXPECT_GT(retry("KV/Range", key(), streams_of_go_), 700);
+  for (const bool is_third : {false, false, true}) {
+    EXPECT_EQ(stays(open("Lease/LeaseKeepAlive", streams_of_go_)), is_third);
+    pass(600);
+  }
+}
+
+TEST_F(RedirectorTest, HoldsNoCallOfASlowPollerWhileOtherMembersServe) {
+  set_outage(Outage::kDiskFull);
   for (int call = 0; call < 10; ++call) {
     EXPECT_EQ(rig_.call("KV/Range", key(), streams_of_go_).message, kGoRetries);
-    pass(600);
+    pass(2100);
   }
 }
 
@@ -473,36 +496,21 @@ TEST_F(NewerTokenTest, RefusesEachTryIfTheClientRetriesOrTheOutageWillLast) {
   for (int call = 0; call < 3; ++call) EXPECT_TRUE(is_refused(list()));
 }
 
-TEST(Retries, ForgetsOldKeysAndKeepsThoseThatComeBack) {
+TEST(Retries, ForgetsAKeyWhenItExpiresOrAfterManyOthers) {
   using std::chrono::seconds;
-  Retries retries({seconds(1), seconds(8), seconds(5)});
-  const auto age_at = [&](int now) { return retries.age_of(1, seconds(60), seconds(now)); };
-  (void)age_at(100);
-  EXPECT_EQ(age_at(101), seconds(0));
-  for (int now = 102; now <= 130; ++now) EXPECT_EQ(age_at(now), seconds(now - 100));
-  for (const int now : {141, 141, 141}) EXPECT_EQ(age_at(now), seconds(0));
-  for (std::uint64_t key = 2; key < 2 * Retries::kMaxKeys + 2; ++key)
-    (void)retries.age_of(key, seconds(60), seconds(141));
-  EXPECT_EQ(age_at(142), seconds(0));
-}
-
-TEST(Retries, RecognizesACallThatOtherMembersHold) {
-  using std::chrono::seconds;
-  Retries retries({seconds(1), seconds(8), seconds(120)});
-  const auto age_at = [&](int now) { return retries.age_of(1, seconds(120), seconds(now)); };
-  for (const int now : {100, 105, 113, 118, 134}) EXPECT_EQ(age_at(now), seconds(0));
-  EXPECT_EQ(age_at(142), seconds(24));
-  EXPECT_EQ(age_at(147), seconds(29));
-}
-
-TEST(Retries, TakesATryAfterAGapForANewCall) {
-  using std::chrono::seconds;
-  Retries retries({seconds(1), seconds(8), seconds(60)});
-  for (const int now : {100, 101, 103, 104})
-    EXPECT_EQ(retries.age_of(1, seconds(1), seconds(now)), seconds(0));
-  EXPECT_EQ(retries.age_of(1, seconds(1), seconds(105)), seconds(2));
-  retries.note_hold(1, seconds(8), seconds(105));
-  EXPECT_EQ(retries.age_of(1, seconds(1), seconds(114)), seconds(11));
+  Retries retries;
+  const auto count_at = [&](std::uint64_t key, int now) {
+    return retries.count(key, seconds(now), [&](Retries::Tries& tries) {
+      tries.expires_at = seconds(now + 5);
+      return tries.count;
+    });
+  };
+  for (int now = 100; now <= 130; now += 5) EXPECT_EQ(count_at(0, now), now / 5 - 19);
+  EXPECT_EQ(count_at(0, 136), 1U);
+  for (std::uint64_t key = 1; key < Retries::kMaxKeys; ++key) count_at(key, 136);
+  EXPECT_EQ(count_at(0, 136), 2U);
+  for (std::uint64_t key = 1; key <= 2 * Retries::kMaxKeys; ++key) count_at(key, 136);
+  EXPECT_EQ(count_at(0, 136), 1U);
 }
 
 }  // namespace

@@ -109,7 +109,8 @@ std::optional<trace::Span> operation_span(const FinishedRequest& finished) {
     case RequestType::kTxn:
     case RequestType::kReadonlyTxn: return span("txn", txn_attributes(*apply::decode_txn(bytes)));
     case RequestType::kCompaction: {
-      const apply::CompactionRequest compaction = *base::from_proto<apply::CompactionRequest>(bytes);
+      const apply::CompactionRequest compaction =
+          *base::from_proto<apply::CompactionRequest>(bytes);
       return span("compact", {{"is_physical", compaction.physical}, {"rev", compaction.revision}});
     }
     case RequestType::kLeaseGrant: {
@@ -119,7 +120,8 @@ std::optional<trace::Span> operation_span(const FinishedRequest& finished) {
       return span("lease_grant", {{"id", id}, {"ttl", grant.ttl_s}});
     }
     case RequestType::kLeaseRevoke:
-      return span("lease_revoke", {{"id", base::from_proto<apply::LeaseRevokeRequest>(bytes)->id.value}});
+      return span("lease_revoke",
+                  {{"id", base::from_proto<apply::LeaseRevokeRequest>(bytes)->id.value}});
     case RequestType::kAlarm:
     case RequestType::kOther: break;
   }

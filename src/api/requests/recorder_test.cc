@@ -199,6 +199,7 @@ TEST_F(RecorderTest, AttributesADelayToItsPhase) {
       rig_.node.proposed.front().progress->*end = rig_.clock.now_ns;
     }
     rig_.node.answer(base::Rope());
+    rig_.settle();
     const std::string slow = page("list=slow&key=" + delayed);
     EXPECT_TRUE(has(slow, R"("took_us":203000)") && has(slow, delayed + R"(_us":200000)")) << slow;
   }

@@ -81,6 +81,13 @@ TEST_F(AuthService, ALoginPutsTheUserAndHalfATokenIntoTheLog) {
   EXPECT_EQ(response.token(), "abc.9");
 }
 
+TEST_F(AuthService, AClientCannotChooseItsToken) {
+  AuthWorld world(rig);
+  const std::string token_field = "\x1a\x07mytoken";
+  rig.begin("Auth/Authenticate", login_of("keeper", "keeper") + token_field);
+  EXPECT_EQ(proposed().simple_token.size(), 16u);
+}
+
 TEST_F(AuthService, LoginsThatMustFailFailInEtcdsWords) {
   EXPECT_EQ(rig.call("Auth/Authenticate", login_of("root", "root")).message, "etcdserver: authentication is not enabled");
   AuthWorld world(rig);
@@ -152,22 +159,24 @@ TEST(Passwords, ServeAnotherClientBesideAFloodOfWrongOnes) {
   std::vector<base::UniqueFunction<void()>> jobs;
   Passwords passwords(
       auth::kMinBcryptCost, [&](auto job) { jobs.push_back(std::move(job)); }, clock);
-  std::map<std::uint64_t, std::vector<Errc>> answers;
-  const auto log_in = [&](std::uint64_t client, int attempt) {
-    passwords.check(
-        client, {"root", std::to_string(attempt), passwords.nobodys_hash()}, loop,
-        [] { return true; },
-        [&answers, client](const Status& status) {
-          answers[client].push_back(status.error().code);
-        });
+  const std::atomic<bool> is_canceled = false;
+  const auto log_in = [&](const char* client, int attempt) {
+    rpc::CallInfo call;
+    call.origin.account = std::make_shared<rpc::Account>(rpc::Client::of(client, "host"), 0);
+    call.origin.is_canceled = &is_canceled;
+    return passwords.check(call, {"root", std::to_string(attempt), passwords.nobodys_hash()}, loop);
   };
-  for (int i = 0; i <= Passwords::kMaxWaiting; ++i) log_in(1, i);
-  EXPECT_EQ(answers[1], std::vector{Errc::kTooManyRequests});
-  log_in(2, -1);
+  std::vector<rpc::Wait<>> flood;
+  for (int i = 0; i <= Passwords::kMaxWaiting; ++i) flood.push_back(log_in("greedy", i));
+  loop.run_once(0);
+  ASSERT_EQ(std::ranges::count(flood, true, &rpc::Wait<>::await_ready), 1);
+  EXPECT_EQ(flood.back().await_resume().error().code, Errc::kTooManyRequests);
+  const rpc::Wait<> other = log_in("modest", -1);
   jobs.at(0)();
   jobs.at(1)();
   loop.run_once(0);
-  EXPECT_EQ(answers[2], std::vector{Errc::kAuthFailed});
+  ASSERT_TRUE(other.await_ready());
+  EXPECT_EQ(other.await_resume().error().code, Errc::kAuthFailed);
 }
 
 // As after a start, which makes all simple tokens void. Clients do not repeat a refused login.

@@ -93,6 +93,11 @@ ApiRig::~ApiRig() {
   unlink(metrics_address_.c_str());
 }
 
+void ApiRig::reconnect() {
+  client_ = std::make_unique<rpc::testing::H2Client>();
+  socket_ = std::make_unique<Socket>(address_);
+}
+
 void ApiRig::settle() {
   for (int idle = 0; idle < kIdlePasses; ++idle) {
     if (run_pass()) idle = -1;

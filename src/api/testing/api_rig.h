@@ -45,6 +45,9 @@ class ApiRig {
     client_ = std::make_unique<H2Client>(H2Client::Settings{.refill_windows = false});
   }
 
+  // Closes the client's connection, and opens a new one.
+  void reconnect();
+
   // Begins a call and carries bytes both ways until nothing moves any more. A method is "KV/Range" or "grpc.health.v1.Health/Check".
   std::int32_t begin(const std::string& method, const std::string& message, const rpc::testing::Fields& extra = {});
   rpc::testing::Answer& answer_of(std::int32_t stream) { return client_->answer(stream); }

@@ -56,7 +56,10 @@ void RootUser::take_step() {
                    auth::encode(auth::UserChangePasswordRequest{auth::kRootUser, {}, hash}),
                    *users);
   }
-  if (!root->is_root) return propose(kAuthUserGrantRole, auth::encode(auth::UserGrantRoleRequest{auth::kRootUser, auth::kRootRole}), *users);
+  if (!root->is_root)
+    return propose(kAuthUserGrantRole,
+                   auth::encode(auth::UserGrantRoleRequest{auth::kRootUser, auth::kRootRole}),
+                   *users);
   if (!users->enabled()) return propose(kAuthEnable, {}, *users);
   if (root->no_password) logger_.warn("the user root was added without a password, and keeps none");
   if (has_proposed_) logger_.info("set up the user root from --root-password-file");

@@ -76,7 +76,9 @@ void each_json_field(base::Is<MemberState> auto& m, auto&& visit) {
   visit.if_set("isRolledBack", m.is_rolled_back);
 }
 
-std::string member_state_json(const MemberState& state) { return base::json_text(state); }
+std::string member_state_json(const MemberState& state) {
+  return base::json_text(state);
+}
 
 Result<MemberState> parse_member_state(std::string_view json) {
   return base::from_json<MemberState>(json);

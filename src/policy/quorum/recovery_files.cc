@@ -117,8 +117,12 @@ Status check_order_holds(const RecoveryOrder& order, const OrderedMember& member
                                   ", but the log ends at " + describe_last_entry(member.last));
 }
 
-std::string survivors_json(const Survivors& survivors) { return base::json_text(survivors); }
-std::string recovery_order_json(const RecoveryOrder& order) { return base::json_text(order); }
+std::string survivors_json(const Survivors& survivors) {
+  return base::json_text(survivors);
+}
+std::string recovery_order_json(const RecoveryOrder& order) {
+  return base::json_text(order);
+}
 
 Result<Survivors> parse_survivors(std::string_view json) {
   return base::from_json<Survivors>(json);

@@ -102,7 +102,9 @@ void each_json_field(base::Is<RepairNote> auto& m, auto&& visit) {
   visit.if_set("promotes", m.promotes);
 }
 
-std::string_view name_of(RepairKind kind) { return kRepairNames.at(std::to_underlying(kind)); }
+std::string_view name_of(RepairKind kind) {
+  return kRepairNames.at(std::to_underlying(kind));
+}
 
 bool RepairNote::has_fence() const {
   return pending && pending->kind == RepairKind::kNewDb &&

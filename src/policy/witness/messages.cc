@@ -56,11 +56,19 @@ void each_json_field(base::Is<WitnessReply> auto& m, auto&& visit) {
   visit("report", m.report);
 }
 
-void each_json_field(base::Is<Denial> auto& m, auto&& visit) { visit("report", m.report); }
+void each_json_field(base::Is<Denial> auto& m, auto&& visit) {
+  visit("report", m.report);
+}
 
-std::string witness_request_json(const WitnessRequest& request) { return base::json_text(request); }
-std::string witness_reply_json(const WitnessReply& reply) { return base::json_text(reply); }
-std::string denial_json(const TicketReport& report) { return base::json_text(Denial{report}); }
+std::string witness_request_json(const WitnessRequest& request) {
+  return base::json_text(request);
+}
+std::string witness_reply_json(const WitnessReply& reply) {
+  return base::json_text(reply);
+}
+std::string denial_json(const TicketReport& report) {
+  return base::json_text(Denial{report});
+}
 
 Result<WitnessRequest> parse_witness_request(std::string_view json) {
   return base::from_json<WitnessRequest>(json);

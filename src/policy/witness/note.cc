@@ -30,7 +30,9 @@ void each_json_field(base::Is<WitnessNote> auto& m, auto&& visit) {
   visit.if_set("counter", m.counter);
 }
 
-std::string witness_note_json(const WitnessNote& note) { return base::json_text(note); }
+std::string witness_note_json(const WitnessNote& note) {
+  return base::json_text(note);
+}
 
 Result<WitnessNote> parse_witness_note(std::string_view json) {
   TRY_ASSIGN(WitnessNote note, base::from_json<WitnessNote>(json));

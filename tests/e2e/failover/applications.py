@@ -21,12 +21,14 @@ from harness.disk import mount_tmpfs
 from harness.system import NoAnswer, eventually, within
 
 from e2e.failover import clients
+from e2e.failover.far_link import FarLink
 from e2e.failover.outcomes import NO_END, ONE_ENDPOINT, THREE_ENDPOINTS, Outcome, kind_of
-from e2e.failover.troubles import LOGIN, Stage, Trouble
+from e2e.failover.troubles import LOGIN, LOST_QUORUMS, Stage, Trouble
 
 CALLS_BEGIN_S = 5  # By then, both servers have noticed the trouble.
 BURST_S = 4  # A call that is refused at once uses up its 100 tries in this time.
 MAX_RECOVERY_S = 30
+FAR_ROUND_TRIP_S = 0.6
 PROXY_PORT, BALANCER_PORT = 23790, 23791
 # A cluster's set-up and its burst of retries can each fill two cores. The clusters take turns
 # from their set-up to the end of that burst, because a lack of CPU would delay outcomes.
@@ -136,11 +138,15 @@ def observe(setting: Setting, server: Path) -> list[Outcome]:
         turn.enter_context(CPU_LOCK)
         stage = setting.trouble.set_up(cluster, server)
         routes = start_routes(stack, stage, setting)
+        far = stack.enter_context(closing(FarLink(stage.troubled.client_url)))
+        if setting.trouble in LOST_QUORUMS:
+            routes["far away"] = far.url
         if setting.logs_in:
             stage.enable_users()
         programs = [stack.enter_context(closing(one)) for one in start_programs(routes, setting)]
         wait_for("connected", programs)
         open_streams(stage, programs)
+        far.round_trip_s = FAR_ROUND_TRIP_S
         with setting.trouble.happen(stage):
             began_s = time.time()
             time.sleep(CALLS_BEGIN_S)
