@@ -62,5 +62,6 @@ def instructions_group(server: Any, _: argparse.Namespace) -> dict[str, float]:
             ("Put 256 B", "put", 0),
             (f"Put 256 B, {QUOTAS} quotas", "put", QUOTAS),
             ("Range", "range", 0),
+            ("Txn with a comparison and a Put", "txn", 0),
         )
     }

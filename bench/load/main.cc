@@ -21,7 +21,7 @@ std::atomic<bool> interrupted{false};  // by SIGINT: no more calls are started, 
 
 constexpr const char* kUsage = R"(etcd_load [--name=value ...]
   --endpoint=127.0.0.1:2379  --connections=50  --streams=20 (calls in flight on each)
-  --op=put | put-mixed | put-prev | range | range-serializable | range-limit | range-page
+  --op=put | put-mixed | put-prev | txn | range | range-serializable | range-limit | range-page
        | range-all | count | lease-grant | lease-keepalive
   --keys=100000 (or leases)  --sequential=0|1  --step=1  --value-bytes=256
   --limit=500  --ttl=60 (seconds)  --seed=1

@@ -10,7 +10,7 @@ namespace etcd::bench {
 
 namespace {
 
-constexpr std::array kPuts = {"put", "put-mixed", "put-prev"};
+constexpr std::array kPuts = {"put", "put-mixed", "put-prev", "txn"};
 constexpr std::array kRanges = {"range",      "range-serializable", "range-limit",
                                 "range-page", "range-all",          "count"};
 constexpr std::array kLeases = {"lease-grant", "lease-keepalive"};
@@ -31,7 +31,21 @@ std::string make_value(std::int64_t size, base::Rng& rng) {
 std::string path_of(const std::string& op) {
   if (op == "lease-grant") return "/etcdserverpb.Lease/LeaseGrant";
   if (op == "lease-keepalive") return "/etcdserverpb.Lease/LeaseKeepAlive";
+  if (op == "txn") return "/etcdserverpb.KV/Txn";
   return contains(kPuts, op) ? "/etcdserverpb.KV/Put" : "/etcdserverpb.KV/Range";
+}
+
+// It puts if a key that is never written has the version 0.
+std::string guarded_txn(std::string_view put) {
+  std::string compare;
+  base::WireWriter(compare).bytes(3, "guard");
+  std::string operation;
+  base::WireWriter(operation).bytes(2, put);
+  std::string txn;
+  base::WireWriter writer(txn);
+  writer.bytes(1, compare);
+  writer.bytes(2, operation);
+  return txn;
 }
 
 }  // namespace
@@ -52,7 +66,11 @@ Workload::Workload(const WorkloadOptions& options)
 
 void Workload::next(std::string& request) {
   request.clear();
-  if (contains(kPuts, options_.op)) {
+  if (options_.op == "txn") {
+    std::string operation;
+    put(operation);
+    request = guarded_txn(operation);
+  } else if (contains(kPuts, options_.op)) {
     put(request);
   } else if (contains(kLeases, options_.op)) {
     lease(request);
