@@ -52,8 +52,9 @@ Result<StateMachine::State> StateMachine::read_state(const bolt::ReadTx& db, con
   logger.info("restoring mvcc store");
   TRY_ASSIGN(state.store, mvcc::Store::open(views, db, options.store, index));
   state.store->set_term(state.term);
-  for (const mvcc::LeaseAttachment& attachment : state.store->take_restored_leases())
-    state.lessor.attach(attachment.key, attachment.lease);
+  // Each key is freed once the lessor has its copy.
+  for (mvcc::LeaseAttachment& attachment : state.store->take_restored_leases())
+    state.lessor.attach(std::string(std::move(attachment.key)), attachment.lease);
   if (PLANTED(lessor_recovered_after_the_key_store)) TRY(load_leases());
   logger.info("restored mvcc store", {{"consistent-index", state.applied}});
   logger.info("restoring alarm store");

@@ -35,15 +35,14 @@
 namespace etcd::mvcc {
 
 class IndexFileReader;
-class IndexRecords;
 struct IndexNode;
-struct IndexRecord;
 struct IndexBranch;
+struct KeyRecord;
 struct LeafKey;
 struct NodeSummary;
 class IndexSeparator;
 class PackedLeaf;
-struct SavedKey;
+class RecordsByKey;
 
 // Deeper than any tree can get: nodes below the root keep at least two keys or children on average, and memory ends
 // first.
@@ -108,16 +107,17 @@ class Index {
   Index(const Index&) = delete;
   Index& operator=(const Index&) = delete;
 
-  // Fills the index, which must be new, with the histories that `records`, in order of revision, tell. A tombstone of
-  // a key that is already deleted belongs to no history; those are returned, ascending. About 0.3 us a record.
-  std::vector<ChangeId> build(const IndexRecords& records);
+  // It gets each key whose newest change has a lease.
+  using OnLeased = std::function<void(std::string_view key, LeaseId lease)>;
+  // Fills the index, which must be new, with the histories of `records`, and uses them up. A
+  // tombstone of a key that is already deleted belongs to no history; those are returned, ascending.
+  std::vector<ChangeId> build(RecordsByKey& records, const OnLeased& on_leased = {});
   struct Load {
     Revision compacted;
-    const IndexRecords& later;
+    RecordsByKey& later;
     // Whether a later record can follow `before`, the newest change of its key, or null.
-    std::function<Status(const IndexRecord& record, const KeyChange* before)> check;
-    // Gets each key that has a lease in the file.
-    std::function<void(const SavedKey&)> on_leased;
+    std::function<Status(const KeyRecord& record, const KeyChange* before)> check;
+    OnLeased on_leased = {};
   };
   // As build(), from what is left of `file` and from the `later` records, less what a compaction at
   // `compacted` drops. After an error the index is as new. Errors: those of IndexFileReader::next()

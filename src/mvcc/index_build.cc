@@ -8,10 +8,9 @@
 #include "mvcc/index.h"
 #include "mvcc/index_branch.h"
 #include "mvcc/index_file.h"
-#include "mvcc/index_records.h"
-#include "mvcc/index_sort.h"
 #include "mvcc/packed_leaf.h"
 #include "mvcc/record_sum.h"
+#include "mvcc/records_by_key.h"
 
 namespace etcd::mvcc {
 namespace {
@@ -20,43 +19,17 @@ namespace {
 constexpr std::uint32_t kBuiltKeys = kLeafKeys * 7 / 8;
 constexpr std::uint32_t kBuiltChildren = kBranchChildren * 7 / 8;
 
-// Hands out records in order of key, and those of one key in order of revision.
-class RecordsByKey {
- public:
-  explicit RecordsByKey(const IndexRecords& records)
-      : records_(records), sorted_(sort_by_key(records)) {}
-
-  bool empty() const { return at_ == sorted_.size(); }
-  const IndexRecord& front() const { return records_[sorted_[at_].place]; }
-  // Drops the first record. True if the next one has the same key.
-  bool pop() {
-    // In order of key the records lie all over the memory: ask for them ahead of time.
-    constexpr std::size_t kAhead = 16;
-    if (++at_ + kAhead < sorted_.size()) {
-      const IndexRecord* record = &records_[sorted_[at_ + kAhead].place];
-      __builtin_prefetch(record);
-      __builtin_prefetch(record + 1);
-    }
-    return !empty() && !sorted_[at_].first_of_key;
-  }
-
- private:
-  const IndexRecords& records_;
-  const std::vector<SortedRecord> sorted_;
-  std::size_t at_ = 0;
-};
-
 // Adds the next change of a key. Returns false for a deletion of what is already deleted.
-bool add_change(const IndexRecord& record, std::vector<KeyChange>& changes) {
-  CHECK(changes.size() < (1u << 30), record.main);
-  const ChangeId id = record.change();
+bool add_change(const KeyRecord& record, std::vector<KeyChange>& changes) {
+  const ChangeId id = record.change;
+  CHECK(changes.size() < (1u << 30), id.revision.main);
   if (id.tombstone) {
     if (!changes.empty() && changes.back().tombstone) return false;
     changes.push_back(next_tombstone(id.revision));
     return true;
   }
   const KeyChange* const before = changes.empty() ? nullptr : &changes.back();
-  KeyChange change = next_put(before, id.revision, record.value_bytes, record.lease());
+  KeyChange change = next_put(before, id.revision, record.value_bytes, record.lease);
   // The changes before the first may be gone.
   if (before == nullptr) change.state = {id.revision, record.created, record.version};
   change.state.sum = record.sum;
@@ -69,11 +42,13 @@ bool add_change(const IndexRecord& record, std::vector<KeyChange>& changes) {
 class IndexBuilder {
  public:
   // Leaves out what a compaction at `compacted` drops.
-  IndexBuilder(Index& index, Revision compacted) : index_(index), compacted_(compacted) {}
+  IndexBuilder(Index& index, Revision compacted, const Index::OnLeased& on_leased)
+      : index_(index), compacted_(compacted), on_leased_(on_leased) {}
 
   // Keys ascend, and so do the changes of each, of which there is at least one.
   void add(std::string_view key, std::span<const KeyChange> changes) {
     index_.digest_ += digest_share(changes.back().state.sum);
+    if (changes.back().lease != LeaseId(0) && on_leased_) on_leased_(key, changes.back().lease);
     if (changes.size() > 1 || changes.back().tombstone) return add_trimmed(key, changes);
     // Most keys have one put and nothing else, which each compaction keeps.
     HistoryView& history = add_to_leaf(key);
@@ -164,6 +139,7 @@ class IndexBuilder {
 
   Index& index_;
   Revision compacted_;
+  const Index::OnLeased& on_leased_;
   std::vector<ChangeId> dropped_;               // of one key; the db has lost them already
   std::array<LeafKey, kBuiltKeys> keys_;        // of the next leaf
   std::size_t count_ = 0;                       // how many of them are in use
@@ -177,16 +153,15 @@ namespace {
 
 // Each leaf is built once. To put later records into a finished index would copy a leaf for each.
 Status merge(IndexFileReader& file, const Index::Load& load, IndexBuilder& builder) {
-  RecordsByKey later(load.later);
+  RecordsByKey& later = load.later;
   std::vector<KeyChange> changes;
   const auto add_with_later = [&](const std::vector<KeyChange>& in_file) -> Status {
     changes = in_file;
-    const std::string_view key = later.front().key();
     do {
       TRY(load.check(later.front(), changes.empty() ? nullptr : &changes.back()));
       add_change(later.front(), changes);
     } while (later.pop());
-    builder.add(key, changes);
+    builder.add(later.popped_key(), changes);
     return {};
   };
   // The previous key of the file sorts before the next later key, and its first `decisive` bytes
@@ -195,15 +170,14 @@ Status merge(IndexFileReader& file, const Index::Load& load, IndexBuilder& build
   for (;;) {
     TRY_ASSIGN(const SavedKey* const saved, file.next());
     if (saved == nullptr) break;
-    if (saved->changes.back().lease != LeaseId(0)) load.on_leased(*saved);
     if (saved->shared < decisive) {
-      while (!later.empty() && later.front().key() < saved->key) TRY(add_with_later({}));
-      if (!later.empty() && later.front().key() == saved->key) {
+      while (!later.empty() && later.front().key < saved->key) TRY(add_with_later({}));
+      if (!later.empty() && later.front().key == saved->key) {
         TRY(add_with_later(saved->changes));
         decisive = std::string_view::npos;
         continue;
       }
-      decisive = later.empty() ? 0 : shared_prefix(later.front().key(), saved->key) + 1;
+      decisive = later.empty() ? 0 : shared_prefix(later.front().key, saved->key) + 1;
     }
     builder.add(saved->key, saved->changes);
   }
@@ -213,18 +187,17 @@ Status merge(IndexFileReader& file, const Index::Load& load, IndexBuilder& build
 
 }  // namespace
 
-std::vector<ChangeId> Index::build(const IndexRecords& records) {
+std::vector<ChangeId> Index::build(RecordsByKey& records, const OnLeased& on_leased) {
   CHECK(key_count_ == 0, key_count_);
-  IndexBuilder builder(*this, Revision(-1));
+  IndexBuilder builder(*this, Revision(-1), on_leased);
   std::vector<ChangeId> orphans;
   std::vector<KeyChange> changes;
-  for (RecordsByKey sorted(records); !sorted.empty();) {
-    const std::string_view key = sorted.front().key();
+  while (!records.empty()) {
     changes.clear();
     do {
-      if (!add_change(sorted.front(), changes)) orphans.push_back(sorted.front().change());
-    } while (sorted.pop());
-    builder.add(key, changes);
+      if (!add_change(records.front(), changes)) orphans.push_back(records.front().change);
+    } while (records.pop());
+    builder.add(records.popped_key(), changes);
   }
   builder.finish();
   std::sort(orphans.begin(), orphans.end());
@@ -233,7 +206,7 @@ std::vector<ChangeId> Index::build(const IndexRecords& records) {
 
 Status Index::load(IndexFileReader& file, const Load& load) {
   CHECK(key_count_ == 0, key_count_);
-  IndexBuilder builder(*this, load.compacted);
+  IndexBuilder builder(*this, load.compacted, load.on_leased);
   const Status merged = merge(file, load, builder);
   builder.finish();
   if (!merged) clear();

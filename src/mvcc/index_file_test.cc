@@ -8,7 +8,7 @@
 
 #include "base/testing/crash_fs.h"
 #include "bolt/db.h"
-#include "mvcc/index_records.h"
+#include "mvcc/records_by_key.h"
 #include "mvcc/testing/store_rig.h"
 
 namespace etcd::mvcc::testing {
@@ -61,10 +61,12 @@ struct IndexFileTest : ::testing::Test {
     TRY_ASSIGN(IndexFileReader reader, IndexFileReader::open(*file, kId));
     EXPECT_EQ(reader.revision().value, now - static_cast<std::int64_t>(later.size()));
     loaded = std::make_unique<Index>(reclaimer);
-    const auto check = [&](const IndexRecord& record, const KeyChange*) {
-      return record.key() == refused_key ? Status(fail(Errc::kCorrupt)) : Status();
+    const auto check = [&](const KeyRecord& record, const KeyChange*) {
+      return record.key == refused_key ? Status(fail(Errc::kCorrupt)) : Status();
     };
-    Status done = loaded->load(reader, {compacted, later, check, [](const SavedKey&) {}});
+    RecordsByKey sorted;
+    sorted.add(later);
+    Status done = loaded->load(reader, {compacted, sorted, check});
     EXPECT_EQ(loaded->check(), std::vector<std::string>());
     if (!done) {
       EXPECT_EQ(loaded->key_count(), 0u);

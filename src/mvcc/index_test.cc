@@ -9,7 +9,7 @@
 
 #include "base/rng.h"
 #include "mvcc/index.h"
-#include "mvcc/index_records.h"
+#include "mvcc/records_by_key.h"
 
 namespace etcd::mvcc {
 namespace {
@@ -229,6 +229,12 @@ class IndexStory {
   std::vector<Version> versions_;
 };
 
+std::vector<ChangeId> build(Index& index, const IndexRecords& records) {
+  RecordsByKey sorted;
+  sorted.add(records);
+  return index.build(sorted);
+}
+
 TEST(Index, EveryVersionStaysAsItWasThroughChangesAndCompactions) {
   for (std::uint64_t seed = 1; seed <= 2; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
@@ -344,7 +350,7 @@ TEST(Index, BuildingFromRecordsGivesWhatTheChangesGave) {
     records.add(key, history.back(), state ? state->created : Revision(0), state ? state->version : 0);
   }
   Index built(reclaimer);
-  EXPECT_TRUE(built.build(records).empty());
+  EXPECT_TRUE(build(built, records).empty());
   EXPECT_EQ(built.check(), std::vector<std::string>());
   ASSERT_EQ(built.key_count(), grown.key_count());
   IndexCursor a = grown.view().seek({});
@@ -373,7 +379,7 @@ TEST(Index, BuildingToleratesWhatCompactionsAndRepairsLeave) {
   records.add("lone", {revision(8), true}, Revision(0), 0);  // belongs to nothing
   records.add("cut", {revision(9), false}, Revision(3), 5);
   records.add("lone", {revision(10), false}, Revision(10), 1);
-  EXPECT_EQ(index.build(records), (std::vector<ChangeId>{{revision(8), true}}));
+  EXPECT_EQ(build(index, records), (std::vector<ChangeId>{{revision(8), true}}));
   EXPECT_EQ(index.check(), std::vector<std::string>());
   EXPECT_FALSE(index.view().find("lone", Revision(5)));
   EXPECT_FALSE(index.view().find("lone", Revision(9)));
@@ -424,7 +430,7 @@ TEST_P(IndexMemory, TakesLessAfterARestart) {
     const RevisionPair modified = revision(static_cast<std::int64_t>(i) + 2);
     records.add(key(i, GetParam()), {modified, false}, Revision(2), 9, 256);
   }
-  index.build(records);
+  build(index, records);
   ASSERT_EQ(index.key_count(), kKeys);
   EXPECT_LE(index.allocated_bytes(), kKeys * (19 + GetParam()));
 }

@@ -172,14 +172,11 @@ class Store {
   friend class WriteTxn;
   Store(ViewPublisher& publisher, bolt::ReadTx db, const StoreOptions& options);
   struct Marks;
-  struct Leased;
   Status restore(IndexFileReader* saved);
-  Result<std::vector<ChangeId>> scan(std::vector<Leased>& leased);
-  Status load_index(IndexFileReader& saved, const Marks& marks, std::vector<Leased>& leased);
+  Status load_index(IndexFileReader& saved, const Marks& marks);
   Status check_last_record(Revision saved, Revision marked) const;
   Status verify_index_of_small_db();
-  static Result<IndexRecords> read_records(RecordScan scan, std::vector<Leased>& leased);
-  void keep_leases(std::vector<Leased> leased);
+  void keep_lease(std::string_view key, LeaseId lease);
   std::string_view append(const ChangeId& change, const KeyValue& kv);
   void refresh();
 

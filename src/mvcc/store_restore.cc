@@ -1,15 +1,17 @@
 // Rebuilding a store from its db.
 #include <algorithm>
+#include <functional>
 #include <limits>
 #include <string>
+#include <utility>
 
 #include "base/plant.h"
 #include "bolt/schema.h"
 #include "mvcc/index_comparison.h"
-#include "mvcc/index_records.h"
 #include "mvcc/key_value.h"
 #include "mvcc/record_scan.h"
 #include "mvcc/record_sum.h"
+#include "mvcc/records_by_key.h"
 #include "mvcc/revision_key.h"
 #include "mvcc/store.h"
 
@@ -47,26 +49,45 @@ bool is_planted() {
   return PLANTED(compacts_before_its_index_file) || PLANTED(trusts_the_file_after_other_writers);
 }
 
-// The records must have each change above the revision `saved`, up to `marked` at least.
-Status check_no_gaps(const IndexRecords& records, Revision saved, Revision marked) {
-  RevisionPair last{saved, kMaxSub};
-  for (const IndexRecords::Place place : records.places()) {
-    const RevisionPair revision = records[place].change().revision;
-    const bool follows = revision == RevisionPair{last.main, last.sub + 1} ||
-                         revision == RevisionPair{last.main.next(), 0};
-    if (!follows) return does_not_fit("later records are gone");
-    last = revision;
+// `look` sees each change, and may end the reading with an error.
+Result<RecordsByKey> read_by_key(RecordScan scan, auto look) {
+  RecordsByKey records;
+  IndexRecords batch;
+  for (std::size_t bytes = 0;;) {
+    TRY_ASSIGN(const bool has_record, scan.next());
+    if (!has_record || bytes >= RecordsByKey::kBatchBytes) {
+      records.add(std::exchange(batch, {}));
+      bytes = 0;
+    }
+    if (!has_record) return records;
+    TRY(look(scan.change()));
+    const KeyValue& kv = scan.kv();
+    batch.add(kv.key, scan.change(), kv.create_revision, kv.version, kv.value.size(), kv.lease,
+              record_sum(scan.record()));
+    bytes += batch.back().bytes();
   }
-  return last.main >= marked ? Status() : does_not_fit("the last records are gone");
 }
 
-Status check_follows(const IndexRecord& record, const KeyChange* before) {
+// The db must have each change above the revision `saved`, up to `marked` at least.
+Result<RecordsByKey> read_without_gaps(RecordScan scan, Revision saved, Revision marked) {
+  RevisionPair last{saved, kMaxSub};
+  auto records = read_by_key(std::move(scan), [&](const ChangeId& change) {
+    const bool follows = change.revision == RevisionPair{last.main, last.sub + 1} ||
+                         change.revision == RevisionPair{last.main.next(), 0};
+    last = change.revision;
+    return follows || is_planted() ? Status() : does_not_fit("later records are gone");
+  });
+  if (records && last.main < marked && !is_planted()) return does_not_fit("the last records are gone");
+  return records;
+}
+
+Status check_follows(const KeyRecord& record, const KeyChange* before) {
   if (is_planted()) return {};
-  const ChangeId id = record.change();
+  const ChangeId id = record.change;
   if (id.tombstone) {
     return before != nullptr && !before->tombstone ? Status() : does_not_fit("it lacks a key");
   }
-  const KeyState next = next_put(before, id.revision, record.value_bytes, record.lease()).state;
+  const KeyState next = next_put(before, id.revision, record.value_bytes, record.lease).state;
   const bool fits = record.created == next.created && record.version == next.version;
   return fits ? Status() : does_not_fit("it has another version of a key");
 }
@@ -77,12 +98,6 @@ Status check_follows(const IndexRecord& record, const KeyChange* before) {
 struct Store::Marks {
   Revision scheduled;
   Revision finished;
-};
-
-// A record that has a lease.
-struct Store::Leased {
-  RevisionPair revision;
-  LeaseAttachment attachment;
 };
 
 Result<std::unique_ptr<Store>> Store::open(ViewPublisher& publisher, bolt::ReadTx db,
@@ -105,54 +120,29 @@ Status Store::restore(IndexFileReader* saved) {
   state_.revision_ = state_.flushed_ = std::max(newest, state_.compact_revision_);
   std::vector<ChangeId> orphans;
   if (state_.keys_) {
-    std::vector<Leased> leased;
-    if (saved != nullptr) saved_index_ = load_index(*saved, {scheduled, finished}, leased);
+    if (saved != nullptr) saved_index_ = load_index(*saved, {scheduled, finished});
     if (saved == nullptr || !saved_index_) {
-      leased.clear();
-      TRY_ASSIGN(orphans, scan(leased));
+      restored_leases_.clear();
+      const auto any = [](const ChangeId&) { return Status(); };
+      TRY_ASSIGN(RecordsByKey records, read_by_key({state_.db_, *state_.keys_}, any));
+      orphans = index_.build(records, std::bind_front(&Store::keep_lease, this));
     }
-    keep_leases(std::move(leased));
   }
   compaction_.restore(scheduled, finished, std::move(orphans));
   refresh();
   return {};
 }
 
-// Builds the index from all records. Returns those that belong to no key's history.
-Result<std::vector<ChangeId>> Store::scan(std::vector<Leased>& leased) {
-  TRY_ASSIGN(const IndexRecords records, read_records({state_.db_, *state_.keys_}, leased));
-  return index_.build(records);
-}
-
-Result<IndexRecords> Store::read_records(RecordScan scan, std::vector<Leased>& leased) {
-  IndexRecords records;
-  for (;;) {
-    TRY_ASSIGN(const bool has_record, scan.next());
-    if (!has_record) return records;
-    const ChangeId& change = scan.change();
-    const KeyValue& kv = scan.kv();
-    records.add(kv.key, change, kv.create_revision, kv.version, kv.value.size(), kv.lease,
-                record_sum(scan.record()));
-    const bool has_lease = kv.lease != LeaseId(0) && !change.tombstone;
-    if (has_lease) leased.push_back({change.revision, {std::string(kv.key), kv.lease}});
-  }
-}
-
 // What the file's rules promise is checked all the same: a mistake there must not become a wrong
 // index.
-Status Store::load_index(IndexFileReader& saved, const Marks& marks, std::vector<Leased>& leased) {
+Status Store::load_index(IndexFileReader& saved, const Marks& marks) {
   const Revision marked = std::max({marks.scheduled, marks.finished, Revision(1)});
   const bolt::Cursor cursor = cursor_above(*state_.keys_, saved.revision());
-  TRY_ASSIGN(const IndexRecords later, read_records({state_.db_, cursor}, leased));
-  if (!is_planted()) TRY(check_no_gaps(later, saved.revision(), marked));
-  const auto keep_lease = [&](const SavedKey& key) {
-    const KeyChange& newest = key.changes.back();
-    leased.push_back({newest.state.modified, {key.key, newest.lease}});
-  };
+  TRY_ASSIGN(RecordsByKey later, read_without_gaps({state_.db_, cursor}, saved.revision(), marked));
   TRY(index_.load(saved, {.compacted = marks.finished,
                           .later = later,
                           .check = check_follows,
-                          .on_leased = keep_lease}));
+                          .on_leased = std::bind_front(&Store::keep_lease, this)}));
   Status fits = check_last_record(saved.revision(), marked);
   if (fits) fits = verify_index_of_small_db();
   if (!fits) index_.clear();
@@ -185,14 +175,8 @@ Status Store::check_last_record(Revision saved, Revision marked) const {
   return has_later || last >= saved ? Status() : does_not_fit("it is ahead of the db");
 }
 
-// A lease counts if the record that has it is its key's newest.
-void Store::keep_leases(std::vector<Leased> leased) {
-  std::ranges::sort(leased, {}, &Leased::revision);
-  for (Leased& one : leased) {
-    const auto history = index_.view().find(one.attachment.key);
-    const bool is_current = history && history->newest.state.modified == one.revision;
-    if (is_current) restored_leases_.push_back(std::move(one.attachment));
-  }
+void Store::keep_lease(std::string_view key, LeaseId lease) {
+  restored_leases_.push_back({std::string(key), lease});
 }
 
 }  // namespace etcd::mvcc
