@@ -52,6 +52,13 @@ std::int64_t keys_needed(const RangeOptions& options) {
   return options.limit > 0 && index_order(options) && !has_bounds(options) ? options.limit : kAll;
 }
 
+// With a limit, the best keys are chosen whenever so many have been found.
+std::size_t max_found(const RangeOptions& options) {
+  constexpr std::size_t kMinBatch = 4096;
+  if (options.limit <= 0) return std::numeric_limits<std::size_t>::max();
+  return std::max(2 * static_cast<std::size_t>(options.limit), kMinBatch);
+}
+
 class Range {
  public:
   Range(const ReadView& view, const RangeOptions& options, Revision at)
@@ -70,7 +77,7 @@ class Range {
     if (range_.kind == KeyRange::Kind::kSingle) {
       find_one();
     } else {
-      collect();
+      TRY(collect());
     }
     if (options_.sort_target == SortTarget::kValue) {
       TRY(read_and_sort_by_value());
@@ -95,13 +102,13 @@ class Range {
   }
 
   // The count is taken once, and before the keys: so that no key behind the last is looked at. With bounds all of them are.
-  void collect() {
+  Status collect() {
     std::int64_t needed = keys_needed(options_);
     if (is_counted_) {
       result_.count = view_.index().count(range_, at_);
       result_.more = index_order(options_) && result_.count > needed;
       needed = std::min(needed, result_.count);
-      found_.reserve(static_cast<std::size_t>(needed));
+      found_.reserve(std::min(static_cast<std::size_t>(needed), max_found_));
     }
     IndexCursor cursor = view_.index().seek(range_.begin, at_);
     std::int64_t seen = 0;
@@ -110,10 +117,36 @@ class Range {
       if (!state) break;
       add_found(answers_from_index_ ? cursor.key() : std::string_view(), *state);
       cursor.next();
+      if (found_.size() == max_found_) TRY(keep_best());
     }
-    if (is_counted_) return;
+    if (is_counted_) return {};
     result_.count = seen;
-    result_.more = index_order(options_) && seen == needed && next(cursor);
+    result_.more = result_.more || (index_order(options_) && seen == needed && next(cursor));
+    return {};
+  }
+
+  // Drops the keys that the limit will cut off, whatever keys follow. Equal ones keep their order.
+  Status keep_best() {
+    if (options_.sort_target == SortTarget::kValue) {
+      TRY_ASSIGN(const std::vector<ByValue> best, read_best_by_value());
+      std::vector<Found> kept;
+      for (const ByValue& one : best) kept.push_back(found_[one.place]);
+      found_ = std::move(kept);
+      return {};
+    }
+    sort_by_state();
+    cut(found_);
+    if (options_.sort_target == SortTarget::kKey) sort_by_state();  // Back to the index's order.
+    if (!answers_from_index_) return {};
+    std::string& kept = result_.owned.emplace_front();
+    for (const Found& found : found_) kept += found.kv;
+    std::size_t at = 0;
+    for (Found& found : found_) {
+      found.kv = std::string_view(kept).substr(at, found.kv.size());
+      at += found.kv.size();
+    }
+    result_.owned.resize(1);
+    return {};
   }
 
   // Moves the cursor to the next key in range that existed. The end of the range needs no look at
@@ -181,24 +214,28 @@ class Range {
     return {};
   }
 
-  Status read_and_sort_by_value() {
+  struct ByValue {
+    std::size_t place;  // In found_.
+    KeyValue kv;
+  };
+  Result<std::vector<ByValue>> read_best_by_value() {
     TRY(read(found_));
-    std::vector<KeyValue> kvs;
-    kvs.reserve(result_.kvs.size());
-    for (const std::string_view bytes : result_.kvs) {
-      TRY_ASSIGN(kvs.emplace_back(), decode_key_value(bytes));
+    std::vector<ByValue> all(result_.kvs.size());
+    for (std::size_t i = 0; i < all.size(); ++i) {
+      all[i].place = i;
+      TRY_ASSIGN(all[i].kv, decode_key_value(result_.kvs[i]));
     }
-    std::vector<std::size_t> order(kvs.size());
-    for (std::size_t i = 0; i < order.size(); ++i) order[i] = i;
-    sort_by(order, [&](std::size_t i) { return kvs[i].value; });
-    cut(order);
+    sort_by(all, [](const ByValue& one) { return one.kv.value; });
+    cut(all);
+    return all;
+  }
+
+  Status read_and_sort_by_value() {
+    TRY_ASSIGN(std::vector<ByValue> best, read_best_by_value());
     const std::vector<std::string_view> unsorted = std::exchange(result_.kvs, {});
-    for (const std::size_t i : order) {
-      kvs[i].value = {};
-      if (options_.keys_only)
-        result_.kvs.push_back(add_owned(kvs[i]));
-      else
-        result_.kvs.push_back(unsorted[i]);
+    for (ByValue& one : best) {
+      one.kv.value = {};
+      result_.kvs.push_back(options_.keys_only ? add_owned(one.kv) : unsorted[one.place]);
     }
     return {};
   }
@@ -222,6 +259,7 @@ class Range {
   const Revision at_;
   const bool answers_from_index_;
   const bool is_counted_;
+  const std::size_t max_found_ = max_found(options_);
   std::vector<Found> found_;
   RangeResult result_;
 };

@@ -63,7 +63,8 @@ struct RangeResult {
 //
 // Cost: the count is O(log n) when nothing in range changed after the revision, and looks at every
 // key near one that did change. One index step and one lookup a key returned; with a sort other
-// than ascending by key, or with revision bounds, that holds for every key in range. A sort target
+// than ascending by key, or with revision bounds, that holds for every key in range, but the
+// memory follows the limit. A sort target
 // without an order sorts ascending, before the limit applies. etcd takes the first limit + 1 keys
 // and sorts only those. As in etcd, the lease reads 0 with keys_only and a target other than the
 // value.
