@@ -1,5 +1,6 @@
 #include "api/request_stats.h"
 
+#include <algorithm>
 #include <array>
 
 #include "apply/request.h"
@@ -21,17 +22,9 @@ struct Figures {
   std::string content;
 };
 
-// A number in the response's outermost message: the count of a Range, what a DeleteRange deleted, whether a Txn succeeded.
-// 0 if there is no response.
-std::int64_t number_of(const base::Rope* response, std::uint32_t field_number) {
-  if (response == nullptr) return 0;
-  const std::string bytes = response->flatten();
-  base::WireReader reader(bytes);
-  std::int64_t number = 0;
-  while (const auto field = reader.next()) {
-    if (field->number == field_number) number = field->as_int64();
-  }
-  return number;
+// Returns what a DeleteRange has deleted, or whether a Txn has succeeded; 0 without a response.
+std::int64_t second_field_of(const base::Rope* response) {
+  return response == nullptr ? 0 : leading_number(*response, 2);
 }
 
 std::size_t op_size(const apply::TxnRequest& request, const apply::TxnOp& op) {
@@ -81,7 +74,7 @@ Figures figures_of(RequestType type, std::string_view request, const base::Rope*
   figures.response_size = response == nullptr ? 0 : static_cast<std::int64_t>(response->size());
   switch (type) {
     case RequestType::kRange:
-      figures.response_count = count >= 0 ? count : number_of(response, 4);
+      figures.response_count = std::max<std::int64_t>(count, 0);
       add_content(apply::decode_range(request), figures);
       break;
     case RequestType::kPut:
@@ -89,12 +82,12 @@ Figures figures_of(RequestType type, std::string_view request, const base::Rope*
       add_content(apply::decode_put(request), figures);
       break;
     case RequestType::kDeleteRange:
-      figures.response_count = number_of(response, 2);
+      figures.response_count = second_field_of(response);
       add_content(apply::decode_delete_range(request), figures);
       break;
     default:
       if (const auto txn = apply::decode_txn(request)) {
-        const bool succeeded = (count >= 0 ? count : number_of(response, 2)) != 0;
+        const bool succeeded = (count >= 0 ? count : second_field_of(response)) != 0;
         if (response != nullptr) add_txn_request(*txn, succeeded, figures);
         figures.content = describe(*txn);
       }
@@ -108,6 +101,21 @@ std::string full_method(const rpc::CallInfo& info) {
 }
 
 }  // namespace
+
+std::int64_t leading_number(const base::Rope& response, std::uint32_t field) {
+  constexpr std::size_t kHeadBytes = 96;  // The largest header takes 46.
+  std::string head;
+  for (const base::SharedBytes& piece : response.sealed()) {
+    if (head.size() == kHeadBytes) break;
+    head += piece.view().substr(0, kHeadBytes - head.size());
+  }
+  head += response.tail().substr(0, kHeadBytes - head.size());
+  base::WireReader reader(head);
+  while (const auto next = reader.next()) {
+    if (next->number == field) return next->as_int64();
+  }
+  return 0;
+}
 
 std::string_view name_of(RequestType type) {
   constexpr std::array<std::string_view, kRequestTypes> kNames = {"Range",      "Put",        "DeleteRange", "Txn",   "ReadonlyTxn",
@@ -125,8 +133,8 @@ Phases FinishedRequest::phases() const {
   return phases_of(reached, {info.started_ns, answered_ns});
 }
 
-void RequestStats::log(const FinishedRequest& finished, std::int64_t count) const {
-  const Figures figures = figures_of(finished.type, finished.request, finished.response, count);
+void RequestStats::log(const FinishedRequest& finished) const {
+  const Figures figures = figures_of(finished.type, finished.request, finished.response, finished.count);
   const rpc::CallInfo& info = finished.info;
   const std::int64_t took_ns = finished.took_ns();
   const Phases phases = finished.phases();

@@ -39,27 +39,31 @@ struct FinishedRequest {
   std::int64_t answered_ns;
   const base::Rope* response;  // It is null after an error, and for a stream.
   const rpc::GrpcStatus& status;
+  // The keys that a Range has found, or whether a reading Txn has succeeded; otherwise -1.
+  std::int64_t count = -1;
 
   std::int64_t took_ns() const { return answered_ns - info.started_ns; }
   Phases phases() const;
 };
+
+// Returns the number in a field that follows the response's header. It copies no key-values.
+std::int64_t leading_number(const base::Rope& response, std::uint32_t field);
 
 class RequestStats {
  public:
   // Requests slower than `warn_after_ns` (0: none) are logged at level warn, all of them at level debug if that is on. Both must outlive it.
   RequestStats(std::int64_t warn_after_ns, base::Clock& clock, base::Logger& logger);
 
-  // Any thread; cheap unless it logs. A `count` of -1 (how many a Range found) is looked up in the
-  // response.
-  void note(const FinishedRequest& finished, std::int64_t count = -1) const {
-    if (wants(finished.took_ns())) log(finished, count);
+  // Any thread; cheap unless it logs.
+  void note(const FinishedRequest& finished) const {
+    if (wants(finished.took_ns())) log(finished);
   }
 
  private:
   bool wants(std::int64_t took_ns) const {
     return logs_all_ || (warn_after_ns_ > 0 && took_ns > warn_after_ns_);
   }
-  void log(const FinishedRequest& finished, std::int64_t count) const;
+  void log(const FinishedRequest& finished) const;
 
   std::int64_t warn_after_ns_;
   bool logs_all_;

@@ -1,7 +1,6 @@
 #include "apply/read_only.h"
 
 #include "apply/branches.h"
-#include "apply/txn_response.h"
 #include "lease/lessor.h"
 #include "mvcc/range.h"
 #include "mvcc/read_view.h"
@@ -29,22 +28,18 @@ Result<base::Rope> run_range(const mvcc::ReadView& view, const RangeRequest& req
   return encode_range_response(header, result);
 }
 
-Result<ReadTxnResult> run_read_txn(const mvcc::ReadView& view, const TxnRequest& request, ResponseHeader header,
+Result<ReadTxnResult> run_read_txn(const mvcc::ReadView& view, const TxnRequest& request,
                                    OperationCounts& counts) {
   TRY_ASSIGN(const Branches branches, Branches::choose(view, request));
   TRY(check_operations(view, lease::Lessor(), request, branches));
-  header.revision = view.revision();
-  base::Rope responses;
   const TxnRequest::Slice& taken = branches.taken(request, 0);
-  for (std::uint32_t i = taken.begin; i < taken.end; ++i) {
-    // Inside a transaction a response's header has the revision alone.
-    TRY_ASSIGN(base::Rope response,
-               run_range(view, request.ranges[request.ops[i].place], {.revision = header.revision}));
-    append_response_op(responses, TxnOp::Kind::kRange, std::move(response));
+  ReadTxnResult result{branches.succeeded(0), std::vector<mvcc::RangeResult>(taken.size())};
+  for (std::uint32_t i = 0; i < taken.size(); ++i) {
+    const RangeRequest& range = request.ranges[request.ops[taken.begin + i].place];
+    TRY_ASSIGN(result.ranges[i], mvcc::range(view, range_options(range)));
   }
-  counts.add_transaction({.ranges = branches.compares() + (taken.end - taken.begin)});
-  const bool succeeded = branches.succeeded(0);
-  return ReadTxnResult{encode_txn_response(header, succeeded, std::move(responses)), succeeded};
+  counts.add_transaction({.ranges = branches.compares() + taken.size()});
+  return result;
 }
 
 }  // namespace etcd::apply

@@ -1,15 +1,17 @@
 // Reads on a ReadView, for any thread: a Range, and a transaction that only reads.
 #pragma once
 
+#include <vector>
+
 #include "apply/operation_counts.h"
 #include "apply/request.h"
 #include "apply/response.h"
 #include "base/bytes.h"
 #include "base/result.h"
+#include "mvcc/range.h"
 
 namespace etcd::mvcc {
 class ReadView;
-struct RangeOptions;
 }  // namespace etcd::mvcc
 
 namespace etcd::apply {
@@ -21,14 +23,13 @@ mvcc::RangeOptions range_options(const RangeRequest& request);
 Result<base::Rope> run_range(const mvcc::ReadView& view, const RangeRequest& request, ResponseHeader header);
 
 struct ReadTxnResult {
-  base::Rope response;     // the encoded TxnResponse
-  bool succeeded = false;  // as it says
+  bool succeeded = false;
+  std::vector<mvcc::RangeResult> ranges;  // Those of the branch taken. They need the view.
 };
 
-// Of a request with is_read_only() that has passed its checks. header.revision is filled in from
-// the view. kCompacted, kFutureRevision for a range at such a revision in the branch taken. Adds
-// what it did to `counts`, if it succeeds.
-Result<ReadTxnResult> run_read_txn(const mvcc::ReadView& view, const TxnRequest& request, ResponseHeader header,
+// Of a request with is_read_only() that has passed its checks. kCompacted, kFutureRevision for a
+// range at such a revision in the branch taken. Adds what it did to `counts`, if it succeeds.
+Result<ReadTxnResult> run_read_txn(const mvcc::ReadView& view, const TxnRequest& request,
                                    OperationCounts& counts);
 
 }  // namespace etcd::apply

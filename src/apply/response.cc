@@ -131,13 +131,17 @@ Rope encode_header_response(const ResponseHeader& header) {
   return Rope(header_field(header));
 }
 
-void append_response_op(Rope& responses, TxnOp::Kind kind, Rope response) {
+std::string response_op_start(TxnOp::Kind kind, std::size_t response_bytes) {
   std::string response_tag;
   if (kind != TxnOp::Kind::kNone)
-    WireWriter(response_tag).bytes_header(static_cast<std::uint32_t>(kind), response.size());
+    WireWriter(response_tag).bytes_header(static_cast<std::uint32_t>(kind), response_bytes);
   std::string op_tag;
-  WireWriter(op_tag).bytes_header(3, response_tag.size() + response.size());
-  responses.append(op_tag + response_tag);
+  WireWriter(op_tag).bytes_header(3, response_tag.size() + response_bytes);
+  return op_tag + response_tag;
+}
+
+void append_response_op(Rope& responses, TxnOp::Kind kind, Rope response) {
+  responses.append(response_op_start(kind, response.size()));
   responses.append(std::move(response));
 }
 

@@ -15,10 +15,10 @@ void Replies::send(Call& call, Reply& reply) const {
   const FinishedRequest finished{
       call.info(), call.request().view(),        call.progress(),
       call.type,   context.clock.monotonic_ns(), response ? &*response : nullptr,
-      status};
+      status, call.count};
   const std::int64_t took_ns = finished.took_ns();
   context.metrics.observe_request(call.type, response.has_value(), took_ns);
-  stats_.note(finished, call.count);
+  stats_.note(finished);
   slow_reads_.note({call.type, finished.request, took_ns, call.count}, response);
   recorder_.note(finished);
   if (context.options.tracer != nullptr)

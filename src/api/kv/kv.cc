@@ -258,18 +258,18 @@ std::optional<Reply> Kv::range_on_loop(Call& call, const apply::RangeRequest& re
 
 // Returns nothing if the Txn would hold up the loop, or if there is no memory for its response.
 std::optional<Reply> Kv::txn_on_loop(Call& call, const apply::TxnRequest& request) const {
-  const mvcc::ReadViewRef view = context_.node.view();
+  mvcc::ReadViewRef view = context_.node.view();
   TRY(check_permissions(call, request));
   if (long_reads_.takes(*view, request)) return std::nullopt;
   call.progress().work_ns = context_.clock.monotonic_ns();
   apply::OperationCounts counts;
-  auto result = apply::run_read_txn(*view, request, call.lane.header(*view), counts);
-  if (result && long_reads_.lacks_memory(call.info(), result->response.size())) return std::nullopt;
+  auto result = apply::run_read_txn(*view, request, counts);
+  if (result && long_reads_.lacks_memory(call.info(), bytes_of(*result))) return std::nullopt;
   context_.metrics.count(counts);
   if (!result) return fail(result.error());
-  call.lane.note_keys(call.info(), {.key = first_key_of(request), .bytes = result->response.size()});
-  call.count = result->succeeded ? 1 : 0;
-  return std::move(result->response);
+  base::Rope response = txn_response(call, std::move(view), std::move(*result));
+  call.lane.note_keys(call.info(), {.key = first_key_of(request), .bytes = response.size()});
+  return response;
 }
 
 // A write's answer cannot be dropped and made again, so the write waits until there is memory.

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <span>
+#include <unordered_map>
 #include <utility>
 
 #include "base/check.h"
@@ -34,22 +35,24 @@ std::size_t LargeRange::memory_of(const mvcc::RangeResult& result) {
   return bytes;
 }
 
-LargeRange::LargeRange(const apply::ResponseHeader& header, mvcc::ReadViewRef view,
-                       mvcc::RangeResult result, std::size_t kv_bytes, rpc::Loop& loop,
+LargeRange::LargeRange(std::deque<Section> sections, mvcc::ReadViewRef view, rpc::Loop& loop,
                        rpc::Origin origin)
     : loop_(loop),
       origin_(std::move(origin)),
       begun_ns_(loop.now_ns()),
       view_(std::move(view)),
-      result_(std::move(result)),
-      small_(apply::range_response_start(header)),
+      sections_(std::move(sections)),
+      small_(sections_.front().start),
       part_(small_),
       patience_([this] { on_timer(); }) {
-  left_ = small_.size() + kv_bytes + apply::range_response_end(result_).size();
   // It counts what release_view() will copy, so that later reads wait instead of adding to it.
   const std::string_view file = view_->db().mapped_bytes();
-  std::size_t bytes = result_.kvs.capacity() * sizeof(std::string_view);
-  for (const std::string_view kv : result_.kvs) bytes += lies_in(kv, file) ? 0 : kv.size();
+  std::size_t bytes = 0;
+  for (const auto& [start, result, kv_bytes] : sections_) {
+    left_ += start.size() + kv_bytes + apply::range_response_end(result).size();
+    bytes += result.kvs.capacity() * sizeof(std::string_view);
+    for (const std::string_view kv : result.kvs) bytes += lies_in(kv, file) ? 0 : kv.size();
+  }
   charge_.set(origin_.account, bytes);
   loop_.timers().start(patience_, begun_ns_ + kViewTime.count());
 }
@@ -79,15 +82,25 @@ void LargeRange::make(std::size_t count, std::string& out) {
 
 void LargeRange::next_part() {
   small_.clear();
-  if (place_ == result_.kvs.size()) {
-    small_ = apply::range_response_end(result_);
+  const mvcc::RangeResult& result = sections_.front().result;
+  if (place_ == result.kvs.size()) {
+    small_ = apply::range_response_end(result);
+    sections_.pop_front();
+    place_ = 0;
+    if (!sections_.empty()) small_ += sections_.front().start;
     part_ = small_;
   } else if (std::exchange(tag_is_out_, !tag_is_out_)) {
-    part_ = result_.kvs[place_++];
+    part_ = result.kvs[place_++];
   } else {
-    apply::append_range_kv_tag(small_, result_.kvs[place_].size());
+    apply::append_range_kv_tag(small_, result.kvs[place_].size());
     part_ = small_;
   }
+}
+
+std::size_t LargeRange::own_memory() const {
+  std::size_t bytes = 0;
+  for (const Section& section : sections_) bytes += memory_of(section.result);
+  return bytes;
 }
 
 void LargeRange::on_timer() {
@@ -101,21 +114,30 @@ void LargeRange::on_timer() {
 }
 
 // A view keeps its tail and its version of the index in memory. So the key-values that are not in
-// the db's file are copied, except for those that the result owns already.
+// the db's file are copied, except for those that the results own already. A key-value that several
+// sections list is copied once.
 void LargeRange::release_view() {
   db_ = view_->db();
   std::map<const char*, std::string_view, std::greater<>> kept;  // by their first bytes
   kept.emplace(db_->mapped_bytes().data(), db_->mapped_bytes());
-  for (const std::string& chunk : result_.owned) kept.emplace(chunk.data(), chunk);
+  for (const Section& section : sections_) {
+    for (const std::string& chunk : section.result.owned) kept.emplace(chunk.data(), chunk);
+  }
+  std::unordered_map<const char*, std::string_view> copies;
   const auto own = [&](std::string_view& bytes) {
     const auto before = kept.lower_bound(bytes.data());
     if (before != kept.end() && lies_in(bytes, before->second)) return;
-    bytes = result_.owned.emplace_back(bytes);
+    std::string_view& copy = copies[bytes.data()];
+    if (copy.empty()) copy = sections_.back().result.owned.emplace_back(bytes);
+    bytes = copy;
   };
-  own(part_);
-  for (std::string_view& kv : std::span(result_.kvs).subspan(place_)) own(kv);
+  if (!sections_.empty()) own(part_);
+  std::size_t sent = place_;
+  for (Section& section : sections_) {
+    for (std::string_view& kv : std::span(section.result.kvs).subspan(std::exchange(sent, 0))) own(kv);
+  }
   view_ = {};
-  charge_.set(origin_.account, memory_of(result_));
+  charge_.set(origin_.account, own_memory());
 }
 
 bool LargeRange::may_copy() const {
@@ -136,13 +158,13 @@ void LargeRange::set_overdue(bool is_overdue) {
 void LargeRange::copy_some() {
   if (copied_.empty()) {
     copied_.reserve(left_);
-    charge_.set(origin_.account, memory_of(result_) + left_);
+    charge_.set(origin_.account, own_memory() + left_);
   }
   const std::size_t unmade = left_ - (copied_.size() - copied_sent_);
   make(std::min(unmade, kCopiedAtOnce), copied_);
   if (unmade > kCopiedAtOnce) return loop_.timers().start(patience_, loop_.now_ns() + 1);  // not in this pass
   part_ = {};
-  result_ = {};
+  sections_.clear();
   db_.reset();
   charge_.set(origin_.account, copied_.size());
 }

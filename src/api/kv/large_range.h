@@ -1,5 +1,5 @@
-// LargeRange: the answer to a Range that lists much, encoded while it is sent, so that it never
-// lies in memory as a whole and its first bytes leave at once.
+// LargeRange: the answer to a Range or a reading Txn that lists much. It is encoded while it is
+// sent, so that it never lies in memory as a whole and its first bytes leave at once.
 //
 // Owner: the Rope of the response, on its connection's loop. It begins with the ReadView that it
 // reads. For a slow client it soon keeps only the db's version, which takes no private memory. But
@@ -10,6 +10,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -41,9 +42,15 @@ class LargeRange final : public base::RopeSource {
   // Returns the private memory of the result itself.
   static std::size_t memory_of(const mvcc::RangeResult& result);
 
-  // `result` is of `view`, and `kv_bytes` what bytes_of() says of it. On the thread of `loop`, which must outlive it.
-  LargeRange(const apply::ResponseHeader& header, mvcc::ReadViewRef view, mvcc::RangeResult result,
-             std::size_t kv_bytes, rpc::Loop& loop, rpc::Origin origin);
+  // The bytes up to the key-values of one range, and that range.
+  struct Section {
+    std::string start;
+    mvcc::RangeResult result;
+    std::size_t kv_bytes;  // What bytes_of() says of the result.
+  };
+  // There is at least one section, of `view`. On the thread of `loop`, which must outlive it.
+  LargeRange(std::deque<Section> sections, mvcc::ReadViewRef view, rpc::Loop& loop,
+             rpc::Origin origin);
   ~LargeRange() override;
 
   std::size_t size() const override { return left_; }
@@ -57,6 +64,7 @@ class LargeRange final : public base::RopeSource {
   bool may_copy() const;
   void set_overdue(bool is_overdue);
   void copy_some();
+  std::size_t own_memory() const;
 
   rpc::Loop& loop_;
   const rpc::Origin origin_;
@@ -65,7 +73,7 @@ class LargeRange final : public base::RopeSource {
   bool is_overdue_ = false;
   mvcc::ReadViewRef view_;
   std::optional<bolt::ReadTx> db_;  // After view_, until the remainder is copied.
-  mvcc::RangeResult result_;
+  std::deque<Section> sections_;  // The first one is being made.
   std::string small_;       // start, a tag or end
   std::string_view part_;   // what is made next, in small_ or in the view
   std::size_t place_ = 0;   // of the key-value whose tag comes after part_

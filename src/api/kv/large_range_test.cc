@@ -20,9 +20,12 @@ class LargeRangeTest : public ::testing::Test {
   }
 
   mvcc::RangeResult all() { return mvcc::range(*store_.view(), {.key = "key", .range_end = "kez"}).value(); }
-  std::unique_ptr<LargeRange> large() {
-    return std::make_unique<LargeRange>(header_, store_.view(), all(), LargeRange::bytes_of(all()),
-                                        loop_, rpc::Origin{account_, connection_});
+  std::unique_ptr<LargeRange> large(int times = 1) {
+    std::deque<LargeRange::Section> sections;
+    for (int i = 0; i < times; ++i)
+      sections.push_back({apply::range_response_start(header_), all(), LargeRange::bytes_of(all())});
+    return std::make_unique<LargeRange>(std::move(sections), store_.view(), loop_,
+                                        rpc::Origin{account_, connection_});
   }
   std::string expected() {
     const mvcc::ReadViewRef view = store_.view();
@@ -59,6 +62,18 @@ TEST_F(LargeRangeTest, IsTheSameResponseHoweverItIsCut) {
     EXPECT_EQ(range->size(), whole.size());
     EXPECT_EQ(drain(*range), whole);
   }
+}
+
+TEST_F(LargeRangeTest, SectionsFollowEachOtherAndShareTheirCopies) {
+  const std::string one = expected();
+  const auto range = large(3);
+  std::string out;
+  range->append_next(one.size() / 2, out);
+  pass(LargeRange::kViewTime);
+  EXPECT_LT(charged(), static_cast<std::int64_t>(one.size() * 3 / 2));
+  store_.put("key1", "newer");
+  store_.flush();
+  EXPECT_EQ(out + drain(*range), one + one + one);
 }
 
 TEST_F(LargeRangeTest, ManySmallKeyValuesAreLargeToo) {

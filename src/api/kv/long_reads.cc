@@ -8,6 +8,7 @@
 #include "apply/accesses.h"
 #include "apply/read_only.h"
 #include "apply/response.h"
+#include "apply/txn_response.h"
 #include "base/check.h"
 #include "mvcc/key_range.h"
 
@@ -86,8 +87,7 @@ class WatchedAnswer final : public base::RopeSource {
 
 // A job's read() runs on a read thread, and returns how many bytes the answer will have.
 struct RangeJob {
-  std::size_t read(Call& call, mvcc::ReadViewRef newest, const apply::ResponseHeader&,
-                   rpc::ClientCharge& charge) {
+  std::size_t read(Call& call, mvcc::ReadViewRef newest, rpc::ClientCharge& charge) {
     base::Clock& clock = call.context.clock;
     const std::int64_t begun_ns = clock.monotonic_ns();
     view = std::move(newest);
@@ -110,25 +110,33 @@ struct RangeJob {
 };
 
 struct TxnJob {
-  std::size_t read(Call& call, const mvcc::ReadViewRef& view, const apply::ResponseHeader& header,
-                   rpc::ClientCharge& charge) {
-    result = apply::run_read_txn(*view, *request, header, counts);
-    if (result) charge.set(call.info().origin.account, result->response.size());
-    return charge.bytes();
+  std::size_t read(Call& call, mvcc::ReadViewRef newest, rpc::ClientCharge& charge) {
+    view = std::move(newest);
+    result = apply::run_read_txn(*view, *request, counts);
+    if (!result) return 0;
+    std::size_t memory = 0;
+    for (const mvcc::RangeResult& range : result->ranges) memory += LargeRange::memory_of(range);
+    charge.set(call.info().origin.account, memory);
+    return bytes_of(*result);
   }
   Reply reply(Call& call) {
     call.context.metrics.count(counts);
     if (!result) return fail(result.error());
-    call.lane.note_keys(call.info(),
-                        {first_key_of(*request), LongReads::kKeysOnLoop, result->response.size()});
-    call.count = result->succeeded ? 1 : 0;
-    return std::move(result->response);
+    base::Rope response = txn_response(call, std::move(view), std::move(*result));
+    call.lane.note_keys(call.info(), {first_key_of(*request), LongReads::kKeysOnLoop, response.size()});
+    return response;
   }
 
   const apply::TxnRequest* request;
+  mvcc::ReadViewRef view = {};
   apply::OperationCounts counts = {};
   Result<apply::ReadTxnResult> result = fail(Errc::kCanceled);
 };
+
+base::Rope large_response(Call& call, std::deque<LargeRange::Section> sections, mvcc::ReadViewRef view) {
+  return base::Rope(std::make_unique<LargeRange>(std::move(sections), std::move(view), call.lane.loop(),
+                                                 call.info().origin));
+}
 
 std::uint64_t connection_of(const Call& call) {
   return reinterpret_cast<std::uintptr_t>(call.info().peer.get());
@@ -222,14 +230,13 @@ rpc::Task<Status> LongReads::read(Call& call, Queues& queues, Job& job, rpc::Cli
   Status status;
   for (bool is_postponed = false; status; is_postponed = true) {
     mvcc::ReadViewRef view = context_.node.view();
-    const apply::ResponseHeader header = call.lane.header(*view);
     status = check_permissions(call, *job.request);
     if (!status) break;
     const auto is_done = co_await rpc::run_elsewhere<bool>(call.lane.loop(), submit, [&] {
       call.progress().work_ns = context_.clock.monotonic_ns();
       const bool has_memory = has_free_memory(*account, rpc::MemoryKind::kAnswers);
       if (call.is_cancelled() || (is_postponed && !has_memory)) return call.is_cancelled();
-      const std::size_t bytes = job.read(call, std::move(view), header, charge);
+      const std::size_t bytes = job.read(call, std::move(view), charge);
       call.progress().work_end_ns = context_.clock.monotonic_ns();
       if (has_memory || bytes <= rpc::kMaxLightBytes) return true;
       job = {job.request};
@@ -300,8 +307,37 @@ base::Rope range_response(Call& call, const mvcc::RangeOptions& options, mvcc::R
   call.count = result.count;
   call.lane.note_keys(call.info(), {options.key, keys_read(options, result.count), bytes});
   if (bytes < LargeRange::kLargeBytes) return apply::encode_range_response(header, result);
-  return base::Rope(std::make_unique<LargeRange>(header, std::move(view), std::move(result), bytes,
-                                                 call.lane.loop(), call.info().origin));
+  std::deque<LargeRange::Section> sections;
+  sections.push_back({apply::range_response_start(header), std::move(result), bytes});
+  return large_response(call, std::move(sections), std::move(view));
+}
+
+std::size_t bytes_of(const apply::ReadTxnResult& result) {
+  std::size_t bytes = 0;
+  for (const mvcc::RangeResult& range : result.ranges) bytes += LargeRange::bytes_of(range);
+  return bytes;
+}
+
+// Within a Txn, the header of a response has only the revision.
+base::Rope txn_response(Call& call, mvcc::ReadViewRef&& view, apply::ReadTxnResult&& result) {
+  constexpr auto kRange = apply::TxnOp::Kind::kRange;
+  const apply::ResponseHeader inner{.revision = view->revision()};
+  call.count = result.succeeded ? 1 : 0;
+  base::Rope response = apply::encode_txn_response(call.lane.header(*view), result.succeeded, {});
+  if (bytes_of(result) < LargeRange::kLargeBytes) {
+    for (const mvcc::RangeResult& range : result.ranges)
+      apply::append_response_op(response, kRange, apply::encode_range_response(inner, range));
+    return response;
+  }
+  const std::string start = apply::range_response_start(inner);
+  std::deque<LargeRange::Section> sections;
+  for (mvcc::RangeResult& range : result.ranges) {
+    const std::size_t kv_bytes = LargeRange::bytes_of(range);
+    const std::size_t bytes = start.size() + kv_bytes + apply::range_response_end(range).size();
+    sections.push_back({apply::response_op_start(kRange, bytes) + start, std::move(range), kv_bytes});
+  }
+  sections.front().start.insert(0, response.flatten());
+  return large_response(call, std::move(sections), std::move(view));
 }
 
 }  // namespace etcd::api

@@ -17,6 +17,7 @@
 #include "api/calls/call.h"
 #include "api/fairness/client_slots.h"
 #include "api/kv/read_ranges.h"
+#include "apply/read_only.h"
 #include "apply/request.h"
 #include "mvcc/range.h"
 #include "mvcc/read_view.h"
@@ -85,6 +86,9 @@ rpc::Wait<> wait_for_memory(Call& call);
 // Encodes the response, and notes its keys. `bytes` is LargeRange::bytes_of(result).
 base::Rope range_response(Call& call, const mvcc::RangeOptions& options, mvcc::ReadViewRef&& view,
                           mvcc::RangeResult&& result, std::size_t bytes);
+base::Rope txn_response(Call& call, mvcc::ReadViewRef&& view, apply::ReadTxnResult&& result);
+// Returns the bytes of its key-values.
+std::size_t bytes_of(const apply::ReadTxnResult& result);
 
 // Returns how many keys the range looks at, or `limit` if that is fewer.
 std::int64_t keys_read(const mvcc::ReadView& view, const mvcc::RangeOptions& options,

@@ -360,6 +360,21 @@ TEST_F(LongReadsTest, TransactionsAreReadElsewhereWhenTheirRangesHaveManyKeysTog
   EXPECT_EQ(response.header().revision(), kKeys + 1);
 }
 
+TEST_F(LongReadsTest, EncodesALargeTxnAsProtobufWould) {
+  etcdserverpb::TxnRequest request = three_ranges();
+  request.add_success()->mutable_request_range()->set_key("missing");
+  const auto txn = rig_.begin("KV/Txn", request.SerializeAsString());
+  run_one_job();
+  etcdserverpb::TxnResponse response;
+  ASSERT_TRUE(response.ParseFromString(rig_.outcome_of(txn).response));
+  EXPECT_EQ(response.SerializeAsString(), rig_.outcome_of(txn).response);
+  ASSERT_EQ(response.responses_size(), 4);
+  for (const auto& one : response.responses()) {
+    EXPECT_EQ(one.response_range().count(), one.response_range().kvs_size());
+    EXPECT_EQ(one.response_range().header().revision(), kKeys + 1);
+  }
+}
+
 TEST_F(LongReadsTest, ATransactionOfFewKeysStaysOnTheLoop) {
   etcdserverpb::TxnRequest txn = three_ranges();
   txn.mutable_success()->DeleteSubrange(1, 2);

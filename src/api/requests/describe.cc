@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "api/request_stats.h"
 #include "apply/check.h"
 #include "apply/request.h"
 #include "base/url.h"
@@ -118,7 +119,7 @@ void describe_txn(const apply::TxnRequest& txn, const base::Rope* response, Requ
     for (const auto& range : txn.ranges) add_operation(record, range);
     return;
   }
-  record.succeeded = leading_number(*response, 2) != 0;
+  if (!record.succeeded) record.succeeded = leading_number(*response, 2) != 0;
   const apply::TxnRequest::Slice taken =
       *record.succeeded ? txn.parts[0].success : txn.parts[0].failure;
   for (std::uint32_t i = taken.begin; i < taken.end; ++i) {
@@ -235,17 +236,6 @@ void describe_member_change(const apply::ChangedMember& changed, RequestRecord& 
   if (member.is_started()) subject += " named " + member.name;
   record.method = method_of(changed.kind);
   record.subject = recorded_part(subject);
-}
-
-std::int64_t leading_number(const base::Rope& response, std::uint32_t field) {
-  constexpr std::size_t kHeadBytes = 96;  // The largest header takes 46.
-  std::string head;
-  for (const base::SharedBytes& piece : response.sealed()) {
-    if (head.size() == kHeadBytes) break;
-    head += piece.view().substr(0, kHeadBytes - head.size());
-  }
-  head += response.tail().substr(0, kHeadBytes - head.size());
-  return last_field(head, field).as_int64();
 }
 
 }  // namespace etcd::api

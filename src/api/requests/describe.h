@@ -32,7 +32,4 @@ void describe_hidden_puts(const mvcc::ReadView& view, RequestRecord& record);
 // Fills in the method and the subject.
 void describe_member_change(const apply::ChangedMember& changed, RequestRecord& record);
 
-// Returns a number from the start of a response, or 0. It does not copy a large response.
-std::int64_t leading_number(const base::Rope& response, std::uint32_t field);
-
 }  // namespace etcd::api

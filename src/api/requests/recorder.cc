@@ -36,6 +36,9 @@ RequestRecord record_of(const FinishedRequest& finished, std::int64_t now_wall_n
       .request_bytes = finished.request.size(),
       .response_bytes = finished.response == nullptr ? 0 : finished.response->size(),
       .phases = finished.phases()};
+  // A large response of such a Txn is encoded only while it is sent.
+  if (finished.type == RequestType::kReadonlyTxn && finished.status.ok())
+    record.succeeded = finished.count != 0;
   describe_request(finished.request, finished.response, record);
   return record;
 }
