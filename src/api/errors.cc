@@ -110,6 +110,7 @@ rpc::GrpcStatus to_status(const Error& error) {
   // Another member has sound data, or can serve, so the client should retry there.
   if (error.code == Errc::kCorrupt || error.code == Errc::kCannotServe)
     return {GrpcCode::kUnavailable, describe(error)};
+  if (error.code == Errc::kResponseTooLarge) return {GrpcCode::kResourceExhausted, error.detail};
   const Row* row = find_row(error.code);
   if (is_quota_error(error)) return {row->code, error.detail};
   return row == nullptr ? rpc::GrpcStatus{GrpcCode::kUnknown, describe(error)} : rpc::GrpcStatus{row->code, std::string(row->text)};

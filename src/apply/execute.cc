@@ -100,7 +100,7 @@ Result<Rope> StateMachine::execute_within_limits(const AnyRequest& request, cons
   const SpaceQuota quota{options_.quota_bytes, options_.manual_space_alarm};
   const bool over_quota = quota.is_exceeded(state_.db_size, cost);
   Result<Rope> response = std::visit([&](const auto& one) { return execute(one, call); }, request);
-  if (!over_quota || !response) return response;
+  if (!over_quota || (!response && response.error().code != Errc::kResponseTooLarge)) return response;
   // The request has taken effect: the quota is a member's own, and must not make the members differ. But its sender is
   // told that space is short.
   call.applied.raise_no_space = true;
@@ -160,11 +160,12 @@ Result<Rope> StateMachine::execute(const PutRequest& request, const Call& call) 
 }
 
 Result<Rope> StateMachine::execute(const DeleteRangeRequest& request, const Call& call) {
-  KvWriter writer(*state_.store, state_.lessor, call.options.wants_reply);
+  KvWriter writer(*state_.store, state_.lessor, call.options.wants_reply,
+                  call.options.max_response_bytes);
   Rope response = writer.delete_range(request, call.header);
   TRY(writer.commit());
   counts_.add_transaction(writer.counts());
-  return response;
+  return writer.reply(std::move(response));
 }
 
 // First the way is chosen and checked, on the state before; then everything on it is done.
@@ -172,13 +173,14 @@ Result<Rope> StateMachine::execute(const TxnRequest& request, const Call& call) 
   const mvcc::ReadView& before = state_.store->state();
   TRY_ASSIGN(const Branches branches, Branches::choose(before, request));
   TRY(check_operations(before, state_.lessor, request, branches));
-  KvWriter writer(*state_.store, state_.lessor, call.options.wants_reply);
+  KvWriter writer(*state_.store, state_.lessor, call.options.wants_reply,
+                  call.options.max_response_bytes);
   Rope response = writer.txn(request, branches, call.header);
   TRY(writer.commit());
   // etcd looks at what puts replace twice: when it checks, and when it writes.
   counts_.add_transaction({.ranges = branches.compares() + writer.looks_before_puts()});
   counts_.add_transaction(writer.counts());
-  return response;
+  return writer.reply(std::move(response));
 }
 
 Result<Rope> StateMachine::execute(const CompactionRequest& request, const Call& call) {

@@ -1,5 +1,6 @@
 #include "apply/kv_writer.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,6 +23,20 @@ Value KvWriter::or_note_damage(Result<Value> result) {
 Status KvWriter::commit() {
   txn_.commit();
   return damage_;
+}
+
+Result<Rope> KvWriter::reply(Rope response) const {
+  const std::size_t bytes = std::max(response_bytes_, response.size());
+  if (bytes <= max_bytes_) return response;
+  return fail(Errc::kResponseTooLarge,
+              "grpc: trying to send message larger than max (" + std::to_string(bytes) + " vs. " +
+                  std::to_string(max_bytes_) + "); the request was applied" +
+                  (counts_.deletes > 0 ? ", and the keys were deleted" : ""));
+}
+
+bool KvWriter::fits(const std::vector<std::string_view>& kvs) {
+  for (const std::string_view kv : kvs) response_bytes_ += kv.size();
+  return wants_responses_ = response_bytes_ <= max_bytes_;
 }
 
 std::string_view KvWriter::read(const mvcc::KeyState& state) {
@@ -70,6 +85,7 @@ Rope KvWriter::delete_range(const DeleteRangeRequest& request, ResponseHeader he
     previous_kvs.reserve(deleted.size());
     for (const mvcc::DeletedKey& one : deleted) previous_kvs.push_back(read(one.previous));
   }
+  if (!fits(previous_kvs)) return {};
   header.revision = txn_.revision();
   return encode_delete_range_response(header, static_cast<std::int64_t>(deleted.size()), previous_kvs);
 }
@@ -86,6 +102,7 @@ Rope KvWriter::range(const RangeRequest& request, ResponseHeader header) {
   if (!wants_responses_) return {};
   ++counts_.ranges;
   const mvcc::RangeResult result = or_note_damage(txn_.range(range_options(request)));
+  if (!fits(result.kvs)) return {};
   header.revision = txn_.revision();
   return encode_range_response(header, result);
 }

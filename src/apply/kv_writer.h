@@ -25,8 +25,9 @@ namespace etcd::apply {
 class KvWriter {
  public:
   // Without `wants_responses` ranges do not run and every Rope returned is empty.
-  KvWriter(mvcc::Store& store, lease::Lessor& lessor, bool wants_responses)
-      : txn_(store.begin()), lessor_(lessor), wants_responses_(wants_responses) {}
+  // That also holds from when their key-values exceed `max_bytes`.
+  KvWriter(mvcc::Store& store, lease::Lessor& lessor, bool wants_responses, std::size_t max_bytes = 0)
+      : txn_(store.begin()), lessor_(lessor), wants_responses_(wants_responses), max_bytes_(max_bytes) {}
 
   // The encoded responses; their header is `header` with the revision of the moment.
   base::Rope put(const PutRequest& request, ResponseHeader header);
@@ -37,6 +38,8 @@ class KvWriter {
 
   // Ends the transaction; must be called. Errors: kCorrupt if a record could not be read.
   Status commit();
+  // Returns `response`, or kResponseTooLarge.
+  Result<base::Rope> reply(base::Rope response) const;
   // What was done so far; the ranges with those for previous values. Of these, how many were for puts.
   const OperationCounts& counts() const { return counts_; }
   std::uint64_t looks_before_puts() const { return looks_before_puts_; }
@@ -49,6 +52,7 @@ class KvWriter {
 
   base::Rope range(const RangeRequest& request, ResponseHeader header);
   base::Rope run_op(const TxnRequest& request, const TxnOp& op);
+  bool fits(const std::vector<std::string_view>& kvs);
   std::optional<Previous> previous(std::string_view key);
   std::string_view read(const mvcc::KeyState& state);
   template <typename Value>
@@ -57,6 +61,8 @@ class KvWriter {
   mvcc::WriteTxn txn_;
   lease::Lessor& lessor_;
   bool wants_responses_;
+  const std::size_t max_bytes_;
+  std::size_t response_bytes_ = 0;
   Status damage_;
   OperationCounts counts_;
   std::uint64_t looks_before_puts_ = 0;

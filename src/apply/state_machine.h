@@ -24,6 +24,7 @@
 #pragma once
 
 #include <cstdint>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <set>
@@ -71,6 +72,8 @@ struct Options {
 struct ApplyOptions {
   bool wants_reply = false;  // somebody waits for it here: else responses are not built and ranges not run
   std::int64_t now_ns = 0;   // monotonic; only for the expiry of leases, which is not replicated
+  // gRPC cannot send more. The request is applied all the same, and gets kResponseTooLarge.
+  std::size_t max_response_bytes = std::numeric_limits<std::int32_t>::max();
 };
 
 // The outcome of a request, for the one who proposed it here.

@@ -228,6 +228,23 @@ TEST(StateMachine, TakesNoDecisionFromAValueWithAFlippedBit) {
   EXPECT_TRUE(applies(with_previous, {.wants_reply = false}));
 }
 
+TEST(StateMachine, DeletesKeysWhoseValuesAreTooLargeToReturn) {
+  DeleteRangeRequest deletion;
+  deletion.key = "a";
+  deletion.range_end = "z";
+  deletion.prev_kv = true;
+  const std::string request = encode_internal(1, RequestKind::kDeleteRange, testing::encode(deletion));
+  for (const std::size_t max_bytes : {std::size_t{1500}, std::size_t{2500}}) {
+    Replica replica;
+    for (const char* key : {"a", "b"}) replica.apply_normal(put_text(key, std::string(1000, 'v'))).value();
+    const auto applied = replica.apply_normal(request, {.wants_reply = true, .max_response_bytes = max_bytes});
+    const Result<base::Rope>& response = applied->reply->response;
+    ASSERT_EQ(response.has_value(), max_bytes == 2500);
+    EXPECT_TRUE(response || response.error().detail.ends_with("the keys were deleted"));
+    EXPECT_LT(replica.apply_normal(request)->reply->response->size(), 100U) << "no key is left";
+  }
+}
+
 // Kubernetes compares the revision of each object before it writes. That must not wait for the
 // disk.
 TEST(StateMachine, ComparesRevisionsWithoutTheRecord) {

@@ -101,6 +101,7 @@ enum class Errc : std::uint8_t {
   kInvalidAuthManagement,
   kAuthOldRevision,
   kNoPasswordUser,
+  kResponseTooLarge,  // The request has taken effect, as the detail says.
 };
 
 // What happened, and for the codes of the world beneath the details as text (empty where the code says all).

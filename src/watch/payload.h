@@ -34,8 +34,10 @@ class Payload {
   std::size_t capacity() const { return text_.capacity(); }
   // The same bytes as bytes(), in a block that may be kept: made by the first call, shared by all.
   const base::SharedBytes& shared() const {
-    if (shared_.empty()) shared_ = base::SharedBytes::copy_of(bytes_);
-    return shared_;
+    if (!shared_.empty()) return shared_;
+    // The text moves without a copy, unless most of its memory is unused, or it lies in the string.
+    const bool moves = text_.capacity() / 4 <= text_.size() && text_.size() > sizeof text_;
+    return shared_ = moves ? base::SharedBytes(std::move(text_)) : base::SharedBytes::copy_of(bytes_);
   }
 
  private:
@@ -55,7 +57,7 @@ class Payload {
     ends_ = std::vector<std::size_t>();
   }
 
-  std::string text_;  // of several events; one alone is looked at where it was encoded
+  mutable std::string text_;
   std::string_view bytes_;
   std::vector<std::size_t> ends_;  // in bytes_, of each event
   Revision last_;

@@ -149,11 +149,10 @@ void Slice::clear() {
   if (was_large) {
     matches_.shrink_to_fit();
     events_.shrink_to_fit();
-    texts_ = std::deque<std::string>();
     for (Payload& payload : whole_) payload.free();
     part_.free();
   }
-  texts_used_ = bytes_ = deliveries_ = 0;
+  bytes_ = deliveries_ = 0;
   range_ = nullptr;
   view_ = nullptr;
 }
@@ -187,38 +186,38 @@ const Payload& Slice::payload(const WatchedRange& range, std::uint8_t flavor, Re
   return whole_[flavor];
 }
 
+// The text gets its size at once, because a large deletion must not be copied while it grows.
 void Slice::fill(Payload& payload, const WatchedRange& range, std::uint8_t flavor, Revision next) {
+  constexpr std::size_t kMaxTagBytes = 32;  // Of one event, with the revision of a deletion.
+  const bool with_prev_kv = (flavor & kPrevKv) != 0;
+  const auto for_each_event = [&](auto visit) {
+    for (std::uint32_t at = range.first_match; at != 0; at = matches_[at].next) {
+      const Event& event = events_[matches_[at].event];
+      if (event.revision >= next && (flavor & (event.is_delete ? kNoDelete : kNoPut)) == 0) visit(event);
+    }
+  };
+  std::size_t bytes = 0;
+  for_each_event([&](const Event& event) {
+    bytes += kMaxTagBytes + event.kv.size() + (with_prev_kv ? event.prev_kv.value_or("").size() : 0);
+  });
   payload.clear();
-  const std::string* only = nullptr;
-  for (std::uint32_t at = range.first_match; at != 0; at = matches_[at].next) {
-    Event& event = events_[matches_[at].event];
-    if (event.revision < next || (flavor & (event.is_delete ? kNoDelete : kNoPut)) != 0) continue;
-    const std::string& text = encoded(event, (flavor & kPrevKv) != 0);
-    if (payload.ends_.size() == 1) payload.text_.append(*only);
-    if (!payload.ends_.empty()) payload.text_.append(text);
-    only = &text;
-    payload.ends_.push_back(text.size() + (payload.ends_.empty() ? 0 : payload.ends_.back()));
+  payload.text_.reserve(bytes);
+  for_each_event([&](const Event& event) {
+    append_event(event, with_prev_kv, payload.text_);
+    payload.ends_.push_back(payload.text_.size());
     payload.last_ = event.revision;
-  }
-  if (payload.ends_.size() == 1) payload.bytes_ = *only;
-  if (payload.ends_.size() > 1) payload.bytes_ = payload.text_;
+  });
+  payload.bytes_ = payload.text_;
 }
 
-const std::string& Slice::encoded(Event& event, bool prev_kv) {
-  const std::string*& done = prev_kv ? event.with_prev_kv : event.plain;
-  if (done != nullptr) return *done;
+void Slice::append_event(const Event& event, bool prev_kv, std::string& text) {
   const std::optional<std::string_view> before = prev_kv ? event.prev_kv : std::nullopt;
-  if (prev_kv && !before) {
-    done = &encoded(event, false);
-    return *done;
-  }
   // Stored tombstones have nothing but the key.
   const std::size_t revision_size =
       event.is_delete ? 1 + base::varint_size(static_cast<std::uint64_t>(event.revision.value)) : 0;
   const std::size_t kv_size = event.kv.size() + revision_size;
   const std::size_t size =
       (event.is_delete ? 2 : 0) + bytes_field_size(kv_size) + (before ? bytes_field_size(before->size()) : 0);
-  std::string& text = new_text();
   base::WireWriter writer(text);
   writer.bytes_header(kEvents, size);
   if (event.is_delete) writer.varint(kEventType, kDelete);
@@ -226,15 +225,6 @@ const std::string& Slice::encoded(Event& event, bool prev_kv) {
   text.append(event.kv);
   if (event.is_delete) writer.int64(kModRevision, event.revision.value);
   if (before) writer.bytes(kEventPrevKv, *before);
-  done = &text;
-  return text;
-}
-
-std::string& Slice::new_text() {
-  if (texts_used_ == texts_.size()) texts_.emplace_back();
-  std::string& text = texts_[texts_used_++];
-  text.clear();
-  return text;
 }
 
 // As etcd does it: nothing where the revision before is compacted.

@@ -1,4 +1,4 @@
-// Slice: a bounded piece of the log of changes, matched against the watched ranges; its events, each encoded once.
+// Slice: a bounded piece of the log of changes, matched against the watched ranges; and its events.
 //
 // Owner: one hub, which uses it again and again: what it has allotted it keeps. Everything that it returns is valid
 // until the next read() or clear(), and as long as the view.
@@ -6,7 +6,6 @@
 
 #include <array>
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <span>
 #include <string>
@@ -74,9 +73,6 @@ class Slice {
     std::optional<std::string_view> prev_kv;  // if it exists and a watcher wants it
     bool is_delete = false;
     bool is_prev_kv_damaged = false;
-    // Encoded, once somebody asked for it; of one that has no value before it both are the same.
-    const std::string* plain = nullptr;
-    const std::string* with_prev_kv = nullptr;
   };
   // One event of one range; 0 in `next` is the end.
   struct Match {
@@ -89,8 +85,7 @@ class Slice {
   std::size_t add_event(const mvcc::Change& change, const mvcc::KeyValue& kv, bool wants_prev_kv);
   void add_match(WatchedRange& range, std::uint32_t event);
   void fill(Payload& payload, const WatchedRange& range, std::uint8_t flavor, Revision next);
-  const std::string& encoded(Event& event, bool prev_kv);
-  std::string& new_text();
+  static void append_event(const Event& event, bool prev_kv, std::string& text);
   Result<std::optional<std::string_view>> value_before(std::string_view key,
                                                        Revision revision) const;
 
@@ -100,8 +95,6 @@ class Slice {
   std::vector<Event> events_;
   std::vector<Match> matches_{{}};  // the first stands for none
   std::vector<WatchedRange*> matched_;
-  std::deque<std::string> texts_;  // encoded events; a deque, since they are looked at while more come
-  std::size_t texts_used_ = 0;
   std::size_t bytes_ = 0;       // matched
   std::size_t deliveries_ = 0;  // to come
   std::uint64_t changes_read_ = 0;
