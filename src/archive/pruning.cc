@@ -1,13 +1,14 @@
 #include "archive/pruning.h"
 
 #include <algorithm>
+#include <limits>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <unordered_set>
 #include <utility>
 #include <vector>
 
+#include "archive/key_set.h"
 #include "bolt/schema.h"
 #include "mvcc/key_value.h"
 #include "mvcc/newest_revision.h"
@@ -48,8 +49,6 @@ class ObsoleteRecords {
   Result<std::vector<bool>> find(const bolt::ReadTx& db) && {
     TRY_ASSIGN(const auto records, db.bucket(bolt::schema::kKey));
     if (!records) return obsolete_;
-    TRY_ASSIGN(const Revision finished, finished_compaction(db));
-    options_.done_below = std::max(options_.done_below, finished);
     std::optional<Place> place = Place{records->cursor()};
     place->cursor.last();
     while (place) {
@@ -67,7 +66,7 @@ class ObsoleteRecords {
   // Returns the first record whose key this pass had no space for.
   Result<std::optional<Place>> search_from(Place place) {
     std::optional<Place> postponed;
-    std::unordered_set<std::string_view> seen;
+    KeySet seen;
     for (bolt::Cursor& cursor = place.cursor; cursor.valid(); cursor.prev()) {
       TRY_ASSIGN(const mvcc::ChangeId change, mvcc::parse_revision_key(cursor.key()));
       if (change.revision.main >= options_.below) continue;
@@ -123,12 +122,17 @@ Status erase_some(bolt::Db& db, std::vector<bool>& obsolete, std::string& next) 
   return tx.commit();
 }
 
+// The records of a rewritten key take about 100 bytes, so a db of any size needs few passes.
+std::size_t keys_per_pass(const PruneOptions& options, std::uint64_t db_bytes) {
+  return std::max(options.keys_per_pass, KeySet::capacity_of(db_bytes / options.bytes_per_slot));
+}
+
 }  // namespace
 
 Status prune(bolt::Db& db, const PruneOptions& options, const Progress& progress) {
-  PruneOptions search = options;
-  search.keys_per_pass =
-      std::max<std::size_t>(options.keys_per_pass, db.in_use_bytes() / db.page_size());
+  TRY_ASSIGN(const Revision finished, finished_compaction(db.begin_read()));
+  const PruneOptions search{options.below, std::max(options.done_below, finished),
+                            keys_per_pass(options, db.in_use_bytes())};
   TRY_ASSIGN(std::vector<bool> obsolete, ObsoleteRecords(search, progress).find(db.begin_read()));
   TRY(record_compaction(db, options.below));
   for (std::string next; !obsolete.empty();) {
@@ -136,6 +140,13 @@ Status prune(bolt::Db& db, const PruneOptions& options, const Progress& progress
     TRY(erase_some(db, obsolete, next));
   }
   return {};
+}
+
+Result<std::size_t> count_live_keys(const bolt::ReadTx& db, const Progress& progress) {
+  PruneOptions search{.below = Revision(std::numeric_limits<std::int64_t>::max())};
+  search.keys_per_pass = keys_per_pass(search, db.size_bytes());
+  TRY_ASSIGN(const std::vector<bool> obsolete, ObsoleteRecords(search, progress).find(db));
+  return static_cast<std::size_t>(std::count(obsolete.begin(), obsolete.end(), false));
 }
 
 }  // namespace etcd::archive

@@ -42,11 +42,23 @@ TEST(Prune, LeavesExactlyTheNeededRecordsWithAnyNumberOfPasses) {
     const Revision half(below.value / 2);
     const testing::Records kept = write_history(*db, rng, below);
     const std::size_t keys = seed % 2 == 0 ? 1 : 1000;
-    ASSERT_TRUE(prune(*db, {.below = half, .keys_per_pass = keys}, no_limit));
-    ASSERT_TRUE(prune(*db, {.below = below, .done_below = half, .keys_per_pass = keys}, no_limit));
+    ASSERT_TRUE(
+        prune(*db, {.below = half, .keys_per_pass = keys, .bytes_per_slot = 4096}, no_limit));
+    ASSERT_TRUE(prune(
+        *db, {.below = below, .done_below = half, .keys_per_pass = keys, .bytes_per_slot = 4096},
+        no_limit));
     EXPECT_TRUE(testing::records_of(db->begin_read(), bolt::schema::kKey) == kept) << seed;
     EXPECT_EQ(mvcc::scheduled_compaction(db->begin_read()).value(), below);
   }
+}
+
+TEST(CountLiveKeys, CountsWhatAPruningOfAllHistoryLeaves) {
+  base::Rng rng(1);
+  base::CrashFs disk;
+  const auto db = bolt::Db::open(disk, "/db", {.map_bytes = 64 << 20}).value();
+  const testing::Records live = write_history(*db, rng, Revision(1001));
+  const Progress no_limit = [](auto, auto) { return Status(); };
+  EXPECT_EQ(count_live_keys(db->begin_read(), no_limit).value(), live.size());
 }
 
 }  // namespace

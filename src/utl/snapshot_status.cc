@@ -1,14 +1,13 @@
 #include "utl/snapshot_status.h"
 
 #include <string_view>
-#include <unordered_set>
 
 #include "apply/db_meta.h"
+#include "archive/pruning.h"
 #include "base/crc32c.h"
 #include "base/url.h"
 #include "bolt/check.h"
 #include "bolt/schema.h"
-#include "mvcc/key_value.h"
 #include "mvcc/revision_key.h"
 
 namespace etcd::utl {
@@ -33,7 +32,8 @@ class Survey {
     bolt::Cursor buckets = db_.root().cursor();
     for (buckets.first(); buckets.valid(); buckets.next()) TRY(add_bucket(buckets.key()));
     TRY(buckets.status());
-    status_.live_keys = live_keys_.size();
+    const auto searching = [&](std::uint64_t, std::uint64_t) { return report(); };
+    TRY_ASSIGN(status_.live_keys, archive::count_live_keys(db_, searching));
     status_.bytes = db_.size_bytes();
     TRY_ASSIGN(const apply::DbMeta meta, apply::read_db_meta(db_));
     if (meta.storage_version) status_.version = cluster::to_string(*meta.storage_version);
@@ -48,7 +48,7 @@ class Survey {
       add(key);
       add(value);
       if (bytes_ / kReportBytes != reported_) TRY(report());
-      return holds_revisions ? add_revision(key, value) : Status();
+      return holds_revisions ? add_revision(key) : Status();
     });
   }
 
@@ -62,19 +62,15 @@ class Survey {
     return progress_(bytes_, db_.size_bytes());
   }
 
-  Status add_revision(std::string_view key, std::string_view value) {
+  Status add_revision(std::string_view key) {
     TRY_ASSIGN(const mvcc::ChangeId change, mvcc::parse_revision_key(key));
-    TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(value));
     status_.revision = change.revision.main.value;
-    if (change.tombstone) live_keys_.erase(kv.key);
-    if (!change.tombstone) live_keys_.insert(kv.key);
     return {};
   }
 
   const bolt::ReadTx& db_;
   const Progress& progress_;
   SnapshotStatus status_;
-  std::unordered_set<std::string_view> live_keys_;  // views of the mapped file
   std::uint64_t bytes_ = 0;
   std::uint64_t reported_ = 0;  // in steps of kReportBytes
 };
