@@ -125,6 +125,26 @@ TEST_F(CommandsTest, PrintsALargeRangeAlthoughAServerEnds) {
   EXPECT_EQ(output_, "k1\n\nk2\n\nk3\n\n");
 }
 
+// The values exceed what a spool keeps in memory.
+TEST_F(CommandsTest, PrintsTheValuesOfALargeStreamInOrder) {
+  constexpr std::size_t kValueBytes = std::size_t{6} << 20;
+  etcd_.on_answer_stream<client::RangeStreamRequest>(
+      [](const client::RangeStreamRequest&, rpc::StreamCall call) {
+        for (const char letter : {'a', 'b', 'c', 'd'}) {
+          client::RangeStreamResponse part;
+          part.range_response.kvs.emplace_back().value.assign(kValueBytes, letter);
+          (void)call.send(base::Rope(client::encode(part)));
+        }
+        call.finish({});
+      });
+  start();
+  EXPECT_EQ(run(get_command(session_), {"k", "--prefix", "--stream", "--print-value-only"}), 0);
+  std::string expected;
+  for (const char letter : {'a', 'b', 'c', 'd'})
+    expected += std::string(kValueBytes, letter) + "\n";
+  EXPECT_TRUE(output_ == expected);
+}
+
 TEST_F(CommandsTest, LimitsTheTimeForTheRestOfALargeRange) {
   etcd_.on<client::RangeRequest>([](const client::RangeRequest& request, const rpc::Metadata&) {
     client::RangeResponse response;

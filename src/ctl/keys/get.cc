@@ -1,7 +1,9 @@
-#include <algorithm>
-#include <iterator>
 #include <memory>
+#include <vector>
 
+#include "base/check.h"
+#include "cli/spool.h"
+#include "client/encoding.h"
 #include "ctl/commands.h"
 #include "ctl/keys/range_printer.h"
 #include "ctl/keys/requests.h"
@@ -10,28 +12,36 @@ namespace etcd::ctl {
 
 namespace {
 
-// For --stream. Only the last response of a RangeStream has the header and the count.
+// For --stream. Only the last response of a RangeStream has the header and the count, which most
+// formats print first. As in Go's etcdctl, a stream that fails prints nothing.
 cli::Outcome print_stream(Session& session, const client::RangeRequest& range,
                           RangePrinter& printer) {
   TRY_ASSIGN(client::Client* const client, session.client());
   client::RangeStreamRequest request;
   static_cast<client::RangeRequest&>(request) = range;
-  client::RangeResponse whole;
+  client::RangeResponse last;
+  cli::Spool spool;
+  std::vector<cli::Spool::Place> parts;
+  Status stored;
   const auto done = client->read<client::RangeStreamRequest>(
       request,
       [&](client::RangeStreamResponse&& response) {
-        client::RangeResponse& part = response.range_response;
-        std::ranges::move(part.kvs, std::back_inserter(whole.kvs));
-        if (part.header.revision != 0) whole.header = part.header;
-        whole.more = part.more;
-        whole.count = part.count;
-        return true;
+        last = std::move(response.range_response);
+        stored = spool.store(client::encode(last), parts.emplace_back());
+        return stored.has_value();
       },
       session.patient());
+  if (!stored) return cli::failed(cli::kExitError, describe(stored.error()));
   if (!done) return fail(failure_of(done.error()));
-  printer.begin(whole);
-  for (const client::KeyValue& kv : whole.kvs) printer.print(kv);
-  printer.end(whole.more);
+  printer.begin(last);
+  for (const cli::Spool::Place& place : parts) {
+    const Result<std::string> bytes = spool.read(place);
+    client::RangeResponse part;
+    if (!bytes) return cli::failed(cli::kExitError, describe(bytes.error()));
+    CHECK(client::decode(*bytes, part));
+    for (const client::KeyValue& kv : part.kvs) printer.print(kv);
+  }
+  printer.end(last.more);
   return {};
 }
 
