@@ -14,9 +14,7 @@ class Tier:
 
 
 TIERS = {
-    "test": Tier(
-        "Checks that this checkout works", "15 minutes for the first build, then 5 for the tests"
-    ),
+    "test": Tier("Checks that this checkout works", "12 minutes after `./dev up`"),
     "ci": Tier("Checks a change", "up to 60 minutes", allows_skips=False),
     "release": Tier("Checks a release", "about 4 hours", allows_skips=False, resumes=True),
     "explore": Tier("Searches with fresh seeds", "25 minutes for the first build, then {hours} h"),
