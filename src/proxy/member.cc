@@ -1,8 +1,15 @@
 #include "proxy/member.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace etcd::proxy {
+
+namespace {
+
+constexpr int kProbesToRecover = 4;
+
+}  // namespace
 
 Member::Member(rpc::Loop& loop, client::Connections::Settings settings,
                std::function<void()> on_change)
@@ -12,7 +19,7 @@ Member::Member(rpc::Loop& loop, client::Connections::Settings settings,
 
 void Member::make_connections() {
   connections_.emplace(loop_, settings_, [this] {
-    if (connection() == nullptr) is_ready_ = false;
+    if (connection() == nullptr) note_unready();
     on_change_();
   });
 }
@@ -24,6 +31,7 @@ void Member::probe() {
   probe_.emplace(*open, [this](bool is_ready) {
     probe_.reset();
     is_ready_ = is_ready;
+    probes_to_recover_ = is_ready ? std::max(probes_to_recover_ - 1, 0) : kProbesToRecover;
     on_change_();
   });
 }
@@ -35,9 +43,14 @@ std::chrono::nanoseconds Member::silence() {
   return now(loop_) - heard_at_;
 }
 
+void Member::note_unready() {
+  is_ready_ = false;
+  probes_to_recover_ = kProbesToRecover;
+}
+
 void Member::disconnect() {
   probe_.reset();
-  is_ready_ = false;
+  note_unready();
   ++disconnects_;
   make_connections();
 }

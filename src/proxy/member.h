@@ -31,12 +31,14 @@ class Member {
   void probe();
   // True if the last probe found the member able to serve.
   bool is_ready() const { return is_ready_.value_or(false); }
+  // True from when the member is found unready until it has passed several probes in a row.
+  bool is_recovering() const { return probes_to_recover_ > 0; }
   // True until the first probe has ended, or the first connection has failed or is slow.
   bool is_new() const { return !is_ready_.has_value(); }
   // Returns for how long the member has owed the answer to a probe and sent no other byte either.
   // The time does not count while the link is still delivering the output ahead of the probe.
   std::chrono::nanoseconds silence();
-  void note_unready() { is_ready_ = false; }
+  void note_unready();
 
   // Closes the connection. Its calls get no event: they notice that disconnects() has grown.
   void disconnect();
@@ -52,6 +54,7 @@ class Member {
   std::optional<client::HealthCheck> probe_;
   Time heard_at_{};
   std::optional<bool> is_ready_;
+  int probes_to_recover_ = 0;
   std::uint64_t disconnects_ = 0;
 };
 

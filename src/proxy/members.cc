@@ -126,7 +126,10 @@ void Members::choose() {
       members_, {}, [this](const std::shared_ptr<Member>& member) { return health_of(*member); });
   // At the start, the fastest member must not win: all proxies would choose the same one.
   const bool is_too_early = current_->is_new() && health != Health::kSilent;
-  if (!is_too_early && health_of(**best) > health)
+  // When a quorum returns, all members recover at about the same time. A switch would end the
+  // watches whose tokens the other member does not know.
+  const bool may_recover_too = health == Health::kUnready && (*best)->is_recovering();
+  if (!is_too_early && !may_recover_too && health_of(**best) > health)
     switch_to(*best, kReasons.at(static_cast<std::size_t>(health)));
   if (!waiting_.empty() && current_->connection() != nullptr) notify_soon();
 }

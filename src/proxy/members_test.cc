@@ -15,6 +15,7 @@ class MembersTest : public testing::ProxyFixture {
     bool is_frozen = false;
     rpc::GrpcStatus error;
     int writes = 0;
+    int answers = 0;
   };
 
   // The proxy begins with the first member, which is the only one that is ready at first.
@@ -40,6 +41,7 @@ class MembersTest : public testing::ProxyFixture {
         Behavior& behavior = behavior_.at(number);
         if (path.ends_with("Put")) ++behavior.writes;
         if (behavior.is_frozen) return unanswered_.push_back(std::move(call));
+        ++behavior.answers;
         client::PutResponse response;
         response.header.revision = static_cast<std::int64_t>(number);
         if (behavior.error.ok()) (void)call.send(base::Rope(client::encode(response)));
@@ -109,6 +111,22 @@ TEST_F(MembersTest, LeavesAMemberWithoutALeader) {
   behavior_[0].error = no_leader_;
   ASSERT_TRUE(run_until([&] { return members_->current()->endpoint().address != address_; }));
   EXPECT_EQ(answering_member(*write()), 1);
+}
+
+TEST_F(MembersTest, StaysWithAMemberThatRecoversJustAfterAnother) {
+  start_both();
+  const auto answers_once_more = [&](const Behavior& member) {
+    return run_until([&member, before = member.answers] { return member.answers > before; });
+  };
+  behavior_[1].error = no_leader_;
+  ASSERT_TRUE(answers_once_more(behavior_[1]) && answers_once_more(behavior_[1]));
+  behavior_[0].error = no_leader_;
+  ASSERT_TRUE(run_until([&] { return !members_->current()->is_ready(); }));
+  behavior_[1].error = {};
+  ASSERT_TRUE(answers_once_more(behavior_[1]));
+  behavior_[0].error = {};
+  ASSERT_TRUE(answers_once_more(behavior_[1]) && answers_once_more(behavior_[1]));
+  EXPECT_EQ(answering_member(*write()), 0);
 }
 
 // A member does this when the stream's user has lost a permission.
