@@ -14,13 +14,18 @@ class FarLink:
     def __init__(self, url: str) -> None:
         self.target = urlsplit(url)
         self.round_trip_s = 0.0
-        self.loop = asyncio.new_event_loop()
-        server = self.loop.run_until_complete(asyncio.start_server(self.relay, "127.0.0.1"))
-        self.url = f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}"
-        threading.Thread(target=self.loop.run_forever, daemon=True).start()
+        self.runner = asyncio.Runner()
+        self.loop = self.runner.get_loop()
+        self.server = self.runner.run(asyncio.start_server(self.relay, "127.0.0.1"))
+        self.url = f"http://127.0.0.1:{self.server.sockets[0].getsockname()[1]}"
+        self.thread = threading.Thread(target=self.loop.run_forever, daemon=True)
+        self.thread.start()
 
     def close(self) -> None:
         self.loop.call_soon_threadsafe(self.loop.stop)
+        self.thread.join()
+        self.server.close()
+        self.runner.close()  # It cancels the open relays.
 
     async def relay(self, requests: asyncio.StreamReader, client: asyncio.StreamWriter) -> None:
         with suppress(OSError):
