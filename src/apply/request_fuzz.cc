@@ -35,10 +35,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     (void)check_overlaps(*txn);
     (void)txn->is_serializable();
   }
-  (void)base::from_proto<CompactionRequest>(bytes);
-  (void)base::from_proto<LeaseGrantRequest>(bytes);
-  (void)base::from_proto<LeaseCheckpointRequest>(bytes);
-  (void)base::from_proto<AlarmRequest>(bytes);
+  (void)etcd::base::from_proto<CompactionRequest>(bytes);
+  (void)etcd::base::from_proto<LeaseGrantRequest>(bytes);
+  (void)etcd::base::from_proto<LeaseCheckpointRequest>(bytes);
+  (void)etcd::base::from_proto<AlarmRequest>(bytes);
   // A v2 method without a path also decodes as an unknown request, which stops the member.
   const auto entry = decode_internal(bytes);
   const bool is_known = entry && !std::holds_alternative<std::monostate>(entry->request);

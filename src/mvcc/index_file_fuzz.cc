@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/testing/crash_fs.h"
 #include "mvcc/index_file.h"
-#include "mvcc/index_records.h"
+#include "mvcc/records_by_key.h"
 
 namespace etcd::mvcc {
 namespace {
@@ -41,9 +41,9 @@ void run(std::string_view input) {
   CHECK(reader.has_value());
   Reclaimer reclaimer;
   Index index(reclaimer);
-  const Status loaded = index.load(
-      *reader,
-      {.compacted = Revision(250), .later = {}, .check = {}, .on_leased = [](const SavedKey&) {}});
+  RecordsByKey later;
+  const Status loaded =
+      index.load(*reader, {.compacted = Revision(250), .later = later, .check = {}});
   CHECK(index.check().empty());
   if (!loaded) {
     CHECK(loaded.error().code == Errc::kCorrupt && index.key_count() == 0);
