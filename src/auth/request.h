@@ -19,7 +19,7 @@ struct EnableRequest {};
 struct DisableRequest {};
 struct StatusRequest {};
 
-// What a client sends (AuthenticateRequest), and what goes into the log (InternalAuthenticateRequest).
+// The log's InternalAuthenticateRequest. A client sends client::AuthenticateRequest, which has no token.
 struct AuthenticateRequest {
   std::string_view name;
   std::string_view password;      // never in the log

@@ -84,7 +84,7 @@ rpc::Task<> Methods::open(rpc::StreamCall call, base::SharedBytes request,
 
 // The stream's token may be newer than this member's state. During an outage, a stream that can
 // move is sent away first, even if it requires a leader. Otherwise Go's client could log in at one
-// of two members and open the stream at the other, for ever. If the stream comes back, it gets
+// of two members and open the stream at the other, forever. If the stream comes back, it gets
 // etcd's kNoLeader where that applies, or waits for the member if a second refusal would fail it.
 rpc::Task<Status> Methods::settle_stream(const rpc::CallInfo& call,
                                          std::string_view request) const {

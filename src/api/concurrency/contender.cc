@@ -37,7 +37,7 @@ rpc::Task<Reply> Contender::run() {
 }
 
 // The key may exist from an earlier call with the same lease. A lock also asks for the oldest key,
-// so that it needs no further step if nobody else is there.
+// so an uncontended lock takes a single transaction.
 rpc::Task<Result<client::ResponseHeader>> Contender::contend() {
   CO_TRY_ASSIGN(request_.lease, co_await client_.lease_or_new(request_.lease));
   key_ = contender_key(prefix_, request_.lease);

@@ -2,7 +2,7 @@
 // that is the oldest key under the name.
 //
 // If the caller leaves, the key is deleted again, provided that this call has put it or has waited
-// with it. So nobody waits for a caller that is gone. etcd leaves the key if the call ends during
+// with it. Otherwise it would block other contenders. etcd leaves the key if the call ends during
 // the first transaction. At a stop the key stays, since the caller retries with the same lease.
 //
 // Owner: the call's task.

@@ -77,8 +77,8 @@ class WatchedAnswer final : public base::RopeSource {
   base::Rope answer_;
   rpc::ClientCharge charge_{rpc::MemoryKind::kAnswers};
   std::size_t left_;
-  std::size_t piece_ = 0;  // of an answer that lies in memory
-  std::size_t begun_ = 0;  // of that piece
+  std::size_t piece_ = 0;  // The next piece of a response that has no source.
+  std::size_t begun_ = 0;  // So many bytes of that piece are sent.
   rpc::Loop& loop_;
   Events events_;
   std::size_t slow_ = 0;
